@@ -54,20 +54,19 @@ final class FlatJson {
         throw new MalformedLineException("not JSON Lines: more follows the object on its line");
       }
       return object;
-    } catch (StreamConstraintsException tooLarge) {
-      throw new MalformedLineException(
-          "too large for a message: "
-              + tooLarge.getOriginalMessage().replaceFirst(", from `.*`", ""));
     } catch (JsonProcessingException malformed) {
-      // Without the parser's advice to programmers.
-      throw new MalformedLineException(
-          "not JSON: "
-              + malformed
-                  .getOriginalMessage()
-                  .replaceFirst("(?s)(\n| \\(not recognized as).*", ""));
+      throw new MalformedLineException(reason(malformed));
     } catch (IOException impossible) {
       throw new AssertionError("a string can always be read", impossible);
     }
+  }
+
+  /** The parser's complaint, without its advice to programmers. */
+  static String reason(JsonProcessingException malformed) {
+    String message = malformed.getOriginalMessage();
+    return malformed instanceof StreamConstraintsException
+        ? "too large for a message: " + message.replaceFirst(", from `.*`", "")
+        : "not JSON: " + message.replaceFirst("(?s)(\n| \\(not recognized as).*", "");
   }
 
   private static JsonNode value(JsonParser parser) throws IOException {

@@ -94,7 +94,7 @@ public final class LogReader implements Closeable {
           return null;
         }
         String placePrefix = file.name().isEmpty() ? "" : file.name() + ", ";
-        splitter = new RecordSplitter(PackedFiles.text(file.content()), placePrefix);
+        splitter = RecordSplitter.of(PackedFiles.text(file.content()), placePrefix);
       }
     } catch (EOFException cut) {
       throw broken("is cut off", "", cut);

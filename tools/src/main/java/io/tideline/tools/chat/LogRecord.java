@@ -5,6 +5,9 @@ import java.util.function.Consumer;
 
 /** The text of one message of a log: a line of JSON Lines, or an element of an array. */
 public final class LogRecord {
+  /** DOS tools end a text with it. */
+  private static final int CONTROL_Z = 0x1A;
+
   private final long number;
   private final String place;
   private final byte[] bytes;
@@ -48,7 +51,7 @@ public final class LogRecord {
   /** Whether it is an empty line, which is neither a message nor a mistake. */
   public boolean isBlank() {
     for (byte b : bytes) {
-      if (!RecordSplitter.isBlank(b)) {
+      if (b != ' ' && b != '\t' && b != CONTROL_Z) {
         return false;
       }
     }

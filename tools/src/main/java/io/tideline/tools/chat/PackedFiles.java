@@ -37,6 +37,9 @@ public final class PackedFiles implements Closeable {
 
   private static final int BSON_ID_BYTES = 5;
 
+  /** An ASCII character of two or four bytes. A mark has FE. */
+  private static final String WIDE_WITHOUT_MARK = "(?!0{8}|0000feff)([0-7].00|00[0-7].).*";
+
   private final PushbackInputStream source;
   private final Consumer<String> unread;
   private @Nullable ZipInputStream zip;
@@ -117,7 +120,7 @@ public final class PackedFiles implements Closeable {
     return magic.startsWith(GZIP) ? new GZIPInputStream(content, BUFFER_BYTES) : content;
   }
 
-  /** As {@link TextInput#asUtf8}, but it refuses BSON, which could pass for damaged text. */
+  /** As {@link TextInput#asUtf8}, but it refuses what could pass for damaged text. */
   public static InputStream text(InputStream unpacked) throws IOException {
     PushbackInputStream in = new PushbackInputStream(unpacked, MAGIC_BYTES + BSON_ID_BYTES);
     // Lengths are little-endian. UTF-8 has no zero, so a short line is not kept waiting.
@@ -130,6 +133,12 @@ public final class PackedFiles implements Closeable {
             "Export the collection as JSON with mongoexport, and import that.");
       }
       in.unread(head);
+    }
+    if (magic(in).matches(WIDE_WITHOUT_MARK)) {
+      throw new ToolException(
+          ExitCode.DATA,
+          "the file looks like UTF-16 or UTF-32, but has no byte order mark",
+          "Save it as UTF-8, or with the mark.");
     }
     return TextInput.asUtf8(in);
   }

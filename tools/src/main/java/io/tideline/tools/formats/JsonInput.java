@@ -74,7 +74,7 @@ record JsonInput(ExportFile file, ExportSink sink) {
   void numberedRecords(NumberedReader reader) throws IOException {
     String after = "";
     try (InputStream in = file.open()) {
-      RecordSplitter splitter = new RecordSplitter(in, file.isMember() ? file.path() + ", " : "");
+      RecordSplitter splitter = RecordSplitter.of(in, file.isMember() ? file.path() + ", " : "");
       LogRecord record;
       long count = 0;
       while ((record = splitter.next(count + 1)) != null) {

@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * Splits the text below a table's header into rows, in one {@link TableDialect}. It refuses escapes
  * that the dialect's writers never write, which lets {@link TableReadings} rule dialects out.
  *
+ * <p>Commons CSV cannot read the databases' dialects: it knows neither {@code \0} nor {@code \v},
+ * takes the text {@code \\N} for null, ends a row at a bare CR, and has no limit for a row.
+ *
  * <p>Memory is bounded by the limits of a row. Not thread-safe.
  */
 final class TableRows implements Closeable {

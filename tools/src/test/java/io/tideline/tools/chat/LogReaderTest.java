@@ -57,7 +57,7 @@ class LogReaderTest {
     }
     for (String lineEnd : List.of("\n", "\r\n", "\r")) {
       for (String charset : List.of("UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE")) {
-        for (String mark : List.of("", MARK)) {
+        for (String mark : charset.equals("UTF-8") ? List.of("", MARK) : List.of(MARK)) {
           byte[] plain =
               (mark + text.toString().replace("\n", lineEnd)).getBytes(Charset.forName(charset));
           for (byte[] file : List.of(plain, gzip(plain), zip(plain), zip(gzip(plain)))) {
@@ -77,6 +77,33 @@ class LogReaderTest {
         .containsExactly(ONE, "line 2 (message 2)", "line 2 (message 3)", TWO);
     assertThat(read(zip(bytes(ONE), bytes("[]"), bytes("x\n" + TWO))))
         .containsExactly(ONE, "logs/2.jsonl, line 1", TWO);
+  }
+
+  @Test
+  void anElementKeepsTheBytesOfTheFile() throws IOException {
+    String element = "{ \"n\": 1.50E3,\r\n \"text\": \"\\u00fc ü" + "x".repeat(20_000) + "\" }";
+
+    try (LogReader reader = new LogReader(trickle(bytes("[" + element + " ,\n" + element + "]")))) {
+      assertThat(reader.next().bytes()).isEqualTo(bytes(element));
+      assertThat(reader.next().bytes()).isEqualTo(bytes(element));
+    }
+  }
+
+  @Test
+  void anArrayEndsAtMalformedJsonOrAHugeElement() {
+    String start = "[" + ONE + ",\n{\"text\":";
+
+    assertThatThrownBy(() -> read(bytes(start + " 1 2},\n" + TWO + "]")))
+        .hasMessageMatching("line 2, column \\d+: not JSON.*");
+    assertThatThrownBy(() -> read(bytes(start + '"' + "x".repeat(20 << 20))))
+        .hasMessageMatching("line 2, column \\d+: a record is longer than 19922944 bytes");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
+  void aWideEncodingWithoutAMarkIsNamed(String charset) {
+    assertThatThrownBy(() -> read(ONE.getBytes(Charset.forName(charset))))
+        .hasMessageContaining("has no byte order mark");
   }
 
   @Test

@@ -3,10 +3,13 @@ package io.tideline.tools.formats;
 import static io.tideline.tools.formats.TextRows.UTC;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tideline.tools.chat.TimeFormat;
 import io.tideline.tools.chat.TimeFormat.DateOrder;
+import io.tideline.tools.chat.TimePattern;
 import io.tideline.tools.cli.ToolException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -198,6 +201,32 @@ class TableReaderTest {
             row -> assertThat(row).startsWith("line 4: it is not UTF-8"),
             row -> assertThat(row).isEqualTo("c|s|2021-06-30T00:00:00Z|ok"),
             row -> assertThat(row).startsWith("line 6: it has 3 values").contains("cut off"));
+  }
+
+  @Test
+  void utf16WithoutAMarkIsNamed() {
+    assertThatThrownBy(() -> TextRows.of(Files.writeString(file(), TABLE, UTF_16LE), UTC))
+        .hasMessageContaining("has no byte order mark");
+  }
+
+  @Test
+  void aTimeFormatHoldsForEveryColumnOfTimes() throws IOException {
+    TimeFormat days =
+        new TimeFormat(
+            Optional.empty(),
+            UTC.times().zone(),
+            Optional.empty(),
+            Optional.of(new TimePattern("ddMMyyyy")));
+    String table =
+        """
+        room,author,ts,body,edited_at,deleted_at
+        c,s,03062021,a,04062021,01011900
+        c,s,03062021,b,,05062021
+        """;
+
+    assertThat(read(table, UTC.withTimes(days)))
+        .containsExactly(
+            "c|s|2021-06-03T00:00:00Z|a|{edited_ms:1622764800000}", ExportSink.DELETED);
   }
 
   @Test

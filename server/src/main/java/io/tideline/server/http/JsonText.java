@@ -5,10 +5,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.common.base.Utf8;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
-import io.tideline.server.text.TextInput;
 import java.io.ByteArrayInputStream;
 import java.io.InputStreamReader;
 import java.io.Reader;
@@ -18,13 +16,12 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.CharsetDecoder;
 import java.util.Arrays;
-import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The encodings of a body in JSON. Bytes that are no characters are refused, never replaced. */
+/** A body in JSON, which is UTF-8. Bytes that are no characters are refused, never replaced. */
 final class JsonText {
 
   private static final byte[] UTF_8_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
@@ -44,45 +41,13 @@ final class JsonText {
   private JsonText() {}
 
   /**
-   * What the first bytes show, else what the header says, else UTF-8. Valid UTF-8 also wins over a
-   * default label and over an unknown one.
-   *
-   * @throws FailureException if the header names an unknown one, and the body is not UTF-8
+   * @throws FailureException if the header names a charset in which the body would be another text
    */
-  static Charset charset(byte[] json, @Nullable String contentType) {
-    if (isMarked(json)) {
-      return UTF_8;
-    }
-    // Nearly all bodies begin so, and need no further look.
-    boolean isNarrow = json.length > 1 && json[0] == '{' && json[1] != 0;
-    Optional<Charset> wide = isNarrow ? Optional.empty() : TextInput.wideCharset(json);
-    if (wide.isPresent()) {
-      return wide.get();
-    }
+  static void requireUtf8(@Nullable String contentType) {
     Matcher named = CHARSET.matcher(String.valueOf(contentType));
-    if (!named.find()) {
-      return UTF_8;
-    }
-    try {
-      Charset charset = Charset.forName(named.group(1));
-      return DEFAULT_LABELS.contains(charset) && Utf8.isWellFormed(json) ? UTF_8 : charset;
-    } catch (IllegalArgumentException unknown) {
-      if (Utf8.isWellFormed(json)) {
-        return UTF_8;
-      }
-      throw Headers.wrong(
-          "Content-Type", String.valueOf(contentType), "with a known charset, such as utf-8");
-    }
-  }
-
-  /**
-   * @throws FailureException if it is not in that charset
-   */
-  static byte[] toUtf8(byte[] json, Charset charset) {
-    try {
-      return charset.newDecoder().decode(ByteBuffer.wrap(json)).toString().getBytes(UTF_8);
-    } catch (CharacterCodingException e) {
-      throw notIn(charset, json);
+    Charset charset = named.find() ? Charset.forName(named.group(1), UTF_8) : UTF_8;
+    if (!charset.equals(UTF_8) && !DEFAULT_LABELS.contains(charset)) {
+      throw Headers.wrong("Content-Type", String.valueOf(contentType), "with the charset utf-8");
     }
   }
 
@@ -93,20 +58,19 @@ final class JsonText {
         new ByteArrayInputStream(utf8, start, utf8.length - start), UTF_8.newDecoder());
   }
 
-  /** The refusal of a body that is not in a charset, with the place of its first wrong byte. */
-  static FailureException notIn(Charset charset, byte[] json) {
+  /** The refusal of a body that is not UTF-8, with the place of its first wrong byte. */
+  static FailureException notUtf8(byte[] json) {
     ByteBuffer rest = ByteBuffer.wrap(json);
     CharBuffer piece = CharBuffer.allocate(PIECE_CHARS);
-    CharsetDecoder decoder = charset.newDecoder();
+    CharsetDecoder decoder = UTF_8.newDecoder();
     while (decoder.decode(rest, piece, true).isOverflow()) {
       piece.clear();
     }
     return Failure.of(
             ERROR_REASON_INVALID_UTF8,
-            "the request is not %s at byte %d; send UTF-8, or name the charset in Content-Type"
-                .formatted(charset.name(), rest.position() + 1))
+            "the request is not UTF-8 at byte %d; send UTF-8".formatted(rest.position() + 1))
         .withField("request")
-        .withLimit(charset.name())
+        .withLimit(UTF_8.name())
         .toException();
   }
 

@@ -37,6 +37,9 @@ final class JsonElements implements RecordSplitter {
   private long elements;
   private boolean hasEnded;
 
+  /** Whether the last read filled the parser's buffer, so that the source likely has more. */
+  private boolean wasFilled;
+
   JsonElements(InputStream in, String placePrefix) throws IOException {
     this.placePrefix = placePrefix;
     this.parser = JSON.createParser(new Recorder(in));
@@ -70,7 +73,7 @@ final class JsonElements implements RecordSplitter {
 
   @Override
   public boolean hasBuffered() {
-    return untaken.indexOf("}") >= 0;
+    return wasFilled || untaken.indexOf("}") >= 0;
   }
 
   private ToolException refusal(String reason) {
@@ -94,6 +97,7 @@ final class JsonElements implements RecordSplitter {
       }
       int count = super.read(bytes, offset, length);
       hasEnded = count < 0;
+      wasFilled = count == length;
       untaken.append(new String(bytes, offset, Math.max(0, count), ISO_8859_1));
       return count;
     }

@@ -169,6 +169,7 @@ public final class ImportCommand implements Callable<Integer> {
   private @Nullable String reactions;
 
   @Option(names = "--no-inbox", description = "Changes nothing: only a messenger has inboxes.")
+  @SuppressWarnings("unused") // Scripts pass it, and it asks for what always happens.
   private boolean noInbox;
 
   @Option(

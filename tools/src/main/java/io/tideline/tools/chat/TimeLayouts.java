@@ -18,9 +18,9 @@ public final class TimeLayouts {
   private static final List<TimePattern> OF_PROGRAMS =
       Stream.of(
               // ISO 8601 without separators.
-              "uuuuMMdd'T'HHmm[ss][.SSSSSS][.SSS][XX]",
-              "uuuuMMddHHmm",
-              "uuuuMMddHHmmss[.SSSSSS][.SSS][XX]",
+              "uuuuMMdd'T'HHmm[ss][.SSSSSS][.SSS][XXX][X]",
+              "uuuuMMddHHmm[X]",
+              "uuuuMMddHHmmss[.SSSSSS][.SSS][XXX][X]",
               "uuuuMMddHHmmssSSS",
               // C's ctime, date, Java's Date, Twitter and git.
               "EEE MMM d HH:mm:ss[ XX] uuuu[ XX]",

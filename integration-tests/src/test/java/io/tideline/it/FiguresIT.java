@@ -53,9 +53,7 @@ class FiguresIT {
       long start = System.nanoTime();
       new ChatImport(nodes, node, log).finish();
       double seconds = (System.nanoTime() - start) / 1e9;
-      note(
-          "import: %.1f s, %,.0f messages/s%n",
-          seconds, log.messages().size() / seconds);
+      note("import: %.1f s, %,.0f messages/s%n", seconds, log.messages().size() / seconds);
 
       measureAppends(client);
       measurePulls(client, model);

@@ -49,9 +49,7 @@ public final class ChatCheck {
       List<Future<?>> reads = new ArrayList<>();
       expected.forEach(
           (name, lines) ->
-              reads.add(
-                  readers.submit(
-                      () -> compareTimeline(TimelineKey.of(store, name), lines))));
+              reads.add(readers.submit(() -> compareTimeline(TimelineKey.of(store, name), lines))));
       for (Future<?> read : reads) {
         read.get();
       }

@@ -39,7 +39,8 @@ record DeliveryStores(String conversations, String memberships, String inboxes) 
     DeliveryStores usual =
         client
             .stores()
-            .delivery(chosen)
+            .definition(chosen)
+            .delivery()
             .map(named -> new DeliveryStores(chosen, named.membershipStore(), named.inboxStore()))
             .orElse(chosen.equals(IM.conversations) ? IM : new DeliveryStores(chosen, "", ""));
     return new DeliveryStores(
@@ -52,9 +53,7 @@ record DeliveryStores(String conversations, String memberships, String inboxes) 
   private static String choose(
       TidelineClient client, Map<String, List<IdentifierField>> schemas, String conversation) {
     List<String> present =
-        Stream.of(IM.conversations, IMPORTED, CHAT)
-            .filter(schemas::containsKey)
-            .toList();
+        Stream.of(IM.conversations, IMPORTED, CHAT).filter(schemas::containsKey).toList();
     if (present.isEmpty()) {
       throw new ToolException(
           ExitCode.FAILED,
@@ -74,8 +73,7 @@ record DeliveryStores(String conversations, String memberships, String inboxes) 
         .filter(
             store -> has(store, conversation, Objects.requireNonNull(schemas.get(store)), client))
         .findFirst()
-        .orElse(
-            present.contains(IMPORTED) ? IMPORTED : present.getFirst());
+        .orElse(present.contains(IMPORTED) ? IMPORTED : present.getFirst());
   }
 
   private static boolean has(

@@ -33,8 +33,7 @@ import org.HdrHistogram.Histogram;
  * <p>Not thread-safe: one thread runs it once.
  */
 final class DemoScript {
-  private static final ChatTarget TARGET =
-      new ChatTarget(DemoStores.CONVERSATIONS);
+  private static final ChatTarget TARGET = new ChatTarget(DemoStores.CONVERSATIONS);
 
   /** How long writers wait for the killed node: longer than the node may take to come back. */
   private static final Duration PATIENCE = Duration.ofSeconds(180);

@@ -82,7 +82,7 @@ final class ChatStores {
   /** Empty if the store does not exist, or the cluster does not deliver its messages. */
   static Optional<DeliverySettings> delivery(TidelineClient client, String name) {
     try {
-      return client.stores().delivery(name);
+      return client.stores().definition(name).delivery();
     } catch (TidelineException absent) {
       if (absent.code() != ErrorCode.STORE_NOT_FOUND) {
         throw absent;

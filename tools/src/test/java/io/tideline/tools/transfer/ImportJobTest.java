@@ -74,8 +74,7 @@ class ImportJobTest {
     ImportSummary second = run(log);
 
     assertThat(second.resumedFromLine()).isZero();
-    assertThat(second.duplicates())
-        .isEqualTo(first.counts().messages());
+    assertThat(second.duplicates()).isEqualTo(first.counts().messages());
     assertThat(node.timelines).isEqualTo(expected(log));
   }
 
@@ -130,9 +129,8 @@ class ImportJobTest {
   }
 
   /**
-   * Few senders, texts and times make many equal messages.
-   * Any timelines may be behind when a run ends, and either the checkpoint or the keys may be gone
-   * before the next.
+   * Few senders, texts and times make many equal messages. Any timelines may be behind when a run
+   * ends, and either the checkpoint or the keys may be gone before the next.
    */
   @Tag("slow")
   @Test
@@ -367,8 +365,7 @@ class ImportJobTest {
           new ImportJob(
               surroundings.context(),
               options,
-              new ImportJob.Destination(
-                  node, node, messageBytesMax, times(), message -> {}),
+              new ImportJob.Destination(node, node, messageBytesMax, times(), message -> {}),
               reader,
               start,
               progress);

@@ -36,10 +36,7 @@ class StoredConversationTest {
 
     assertThat(
             new StoredConversation(
-                    head,
-                    List.of(entry),
-                    EntryTimes.ofTheImport(true),
-                    () -> 1_800_000_000_000L)
+                    head, List.of(entry), EntryTimes.ofTheImport(true), () -> 1_800_000_000_000L)
                 .takeGap(1_000))
         .as(history)
         .isEqualTo(isKeptOut);

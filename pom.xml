@@ -69,6 +69,7 @@
     <bolt.version>1.6.12</bolt.version>
     <caffeine.version>3.3.1</caffeine.version>
     <cassandra-driver.version>4.19.4</cassandra-driver.version>
+    <commons-io.version>2.22.0</commons-io.version>
     <!-- What gRPC and JRaft are overridden to: JRaft alone would bring 3.3.7, which needs sun.misc.Unsafe. -->
     <disruptor.version>4.0.0</disruptor.version>
     <!-- Also the version of the code generator, protoc-gen-grpc-java. -->
@@ -469,6 +470,11 @@
         <version>${pcollections.version}</version>
       </dependency>
       <dependency>
+        <groupId>commons-io</groupId>
+        <artifactId>commons-io</artifactId>
+        <version>${commons-io.version}</version>
+      </dependency>
+      <dependency>
         <groupId>com.ibm.icu</groupId>
         <artifactId>icu4j</artifactId>
         <version>${icu4j.version}</version>
@@ -736,6 +742,7 @@
                 <exclude>io.tideline.client.StoreClient#delivery(java.lang.String)</exclude>
                 <exclude>io.tideline.client.StoreClient#hasTimeIds(java.lang.String)</exclude>
                 <exclude>io.tideline.client.StoreOptions#StoreOptions(io.tideline.client.SequenceMode,java.util.Optional,java.util.OptionalLong,java.util.OptionalLong,io.tideline.client.StorageType,int,java.time.Duration)</exclude>
+                <exclude>io.tideline.client.DeliverySpec#withMatchFields(java.util.List)</exclude>
                 <exclude>io.tideline.client.StoreSettings#noDelivery()</exclude>
                 <exclude>io.tideline.client.TidelineClient#entries()</exclude>
                 <exclude>io.tideline.client.TidelineClient#inboxSync(io.tideline.client.InboxSyncSpec,io.tideline.client.InboxState)</exclude>

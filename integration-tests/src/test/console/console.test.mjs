@@ -24,7 +24,7 @@ before(async () => {
   await cluster.start();
   // Tests rely on where their replicas are.
   await cluster.call("AdminService/SetBalance", { enabled: false });
-  for (const log of CHAT_LOGS.split(":")) await cluster.tideline("import", log, "--index", "--inbox-cap", "3");
+  for (const log of CHAT_LOGS.split(":")) await cluster.tideline("import", log, "--index");
 });
 
 after(async () => {

@@ -32,9 +32,9 @@ export default function (test, cluster) {
     const page = await open("events", { as: "viewer" });
     await inspect(page, "events");
     await page.getByLabel("Kind").selectOption("store");
-    await page.getByLabel("Store", { exact: true }).fill("inbox");
+    await page.getByLabel("Store", { exact: true }).fill("conversations");
     await page.keyboard.press("Enter");
-    await page.waitForURL(/kind=store&store=inbox$/);
+    await page.waitForURL(/kind=store&store=conversations$/);
     await until(async () => (await page.getByText("The store was created").count()) === 1);
     assert.equal(await page.getByText("Started, with version").count(), 0);
   });

@@ -46,7 +46,7 @@ public final class DeliverySpec {
    *
    * @param conversationFields by which an entry names its conversation, one for each field of the
    *     identifier
-   * @param sequenceIdField has the original's id; empty if there are {@link #withMatchFields}
+   * @param sequenceIdField has the original's id
    */
   public DeliverySpec withInbox(
       String store, List<String> conversationFields, String sequenceIdField) {
@@ -56,11 +56,6 @@ public final class DeliverySpec {
             .clearConversationFields()
             .addAllConversationFields(conversationFields)
             .setSequenceIdField(sequenceIdField));
-  }
-
-  /** An inbox entry without an id is the copy if these fields equal the original's; at most 16. */
-  public DeliverySpec withMatchFields(List<String> fields) {
-    return new DeliverySpec(request.toBuilder().clearMatchFields().addAllMatchFields(fields));
   }
 
   CheckDeliveryRequest request() {

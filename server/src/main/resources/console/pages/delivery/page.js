@@ -7,13 +7,13 @@ import { link } from "../../core/router.js";
 import { plain } from "../../core/text.js";
 import { card, heading, notice, submitted } from "../../core/widgets.js";
 import { backlogTable, loadBacklog } from "./backlog.js";
-import { hasUsualStore, ID_FIELD, MATCH_FIELDS, NONE, question, rivalMessengers } from "./question.js";
+import { hasUsualStore, ID_FIELD, NONE, question, rivalMessengers } from "./question.js";
 import { showReport } from "./report.js";
 
 /** @import { StoreJson } from "#proto/store_pb.js" */
 
 const EVERY_MS = 5_000;
-const SETTINGS = ["store", "memberships", "inbox", "fields", "idField", "match", "reader"];
+const SETTINGS = ["store", "memberships", "inbox", "fields", "idField", "reader"];
 
 export class DeliveryPage extends Page {
   #stores = new Query(this, { load: (signal) => this.#readableStores(signal) });
@@ -110,7 +110,6 @@ export class DeliveryPage extends Page {
         <div class="fields">
           ${this.#input("fields", "Fields that name its conversation", "as in the identifier")}
           ${this.#input("idField", "Field with the original's id", ID_FIELD)}
-          ${this.#input("match", "Without an id, equal fields", MATCH_FIELDS)}
         </div>
       </details>
     </form>`;

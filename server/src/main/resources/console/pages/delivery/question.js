@@ -8,10 +8,9 @@ import { parseIdentifier, parseInt64 } from "../../core/identifier.js";
 /** In place of a store's name. */
 export const NONE = "-";
 export const ID_FIELD = "conversation_sequence_id";
-export const MATCH_FIELDS = "sender,ts_ms,text";
 
 const IM = { store: "im_conversations", memberships: "im_memberships", inbox: "im_inboxes" };
-const IMPORTED = { store: "conversations", memberships: "", inbox: "inbox" };
+const IMPORTED = { store: "conversations", memberships: "", inbox: "" };
 
 /** @param {StoreJson[]} stores */
 export function hasUsualStore(stores) {
@@ -63,7 +62,6 @@ export async function question(params, stores, signal) {
     inboxStore,
     conversationFields: param("fields") ? names(param("fields")) : schema.map(({ name = "" }) => name),
     sequenceIdField: param("idField", ID_FIELD),
-    matchFields: names(param("match", MATCH_FIELDS)),
   };
 }
 

@@ -24,10 +24,8 @@ import io.tideline.tools.cli.Humans;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.TestSurroundings;
 import io.tideline.tools.node.NodePorts;
-import io.tideline.tools.transfer.Participants;
 import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
@@ -41,7 +39,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
@@ -283,19 +280,27 @@ class RealNodeTest {
     run(ExitCode.OK, "store", "create", "im_memberships", "--id=user:int64,conversation");
     run(ExitCode.OK, "timeline", "append", "im_conversations", "team", "--field=text=hi");
     run(ExitCode.OK, "meta", "put", "im_memberships", "7,team", "--field=after:int64=1");
+    run(ExitCode.OK, "store", "create", "inbox", "--id=user");
+    run(
+        ExitCode.OK,
+        "timeline",
+        "append",
+        "inbox",
+        "bob",
+        "--json={\"conversation\":\"lunch\",\"conversation_sequence_id\":2,\"text\":\"hello\"}");
     run(ExitCode.OK, "cursor", "commit", "inbox", "bob", "1", "--reader=bob/phone");
 
-    assertThat(run(ExitCode.OK, "delivery", "bob", "lunch"))
+    assertThat(run(ExitCode.OK, "delivery", "bob", "lunch", "--inbox=inbox"))
         .startsWith("A device has received the message.")
         .contains("passed   The inbox has a copy at id 1. (inbox, ")
         .containsPattern("bob/phone +inbox +1 +yes")
         .doesNotContain("hello");
-    assertThat(run(ExitCode.OK, "delivery", "bob", "lunch", "1", "-o=json"))
+    assertThat(run(ExitCode.OK, "delivery", "bob", "lunch", "1", "--inbox=inbox", "-o=json"))
         .startsWith("{\"verdict\":\"not_in_inbox\",\"status\":\"failed\"");
-    assertThat(run(ExitCode.OK, "delivery", "bob", "lunch", "1", "--inbox=-", "-o=json"))
+    assertThat(run(ExitCode.OK, "delivery", "bob", "lunch", "1", "-o=json"))
         .startsWith("{\"verdict\":\"unread\"");
     assertThat(run(ExitCode.OK, "delivery", "7", "team")).startsWith("The user joined after");
-    assertThat(run(ExitCode.FAILED, "delivery", "ana", "lunch", "--conversation-fields=room"))
+    assertThat(run(ExitCode.FAILED, "delivery", "bob", "lunch", "--inbox=inbox", "--id-field=n"))
         .contains("cannot be recognized");
     run(ExitCode.USAGE, "delivery", "bob", "team");
   }
@@ -686,9 +691,6 @@ class RealNodeTest {
 
     assertThat(run(ExitCode.OK, "meta", "list", "conversations", "-o", "json"))
         .contains("\"fields\":{\"topic\":\"tides\"}");
-    assertThat(run("import", log.toString(), "--inbox", "inbox2"))
-        .satisfies(refused -> assertThat(refused.exitCode()).isEqualTo(ExitCode.DATA))
-        .satisfies(refused -> assertThat(refused.err()).contains("would no longer match"));
   }
 
   @Test
@@ -701,9 +703,6 @@ class RealNodeTest {
 
     assertThat(run(ExitCode.OK, first)).contains("\"resumed_from_line\":1");
     assertThat(run(ExitCode.OK, second)).contains("\"resumed_from_line\":1");
-    // The same inboxes as the first; the same conversations as the second.
-    run(ExitCode.DATA, "import", log, "--conversations", "third");
-    run(ExitCode.DATA, "import", log, "--conversations", "other", "--inbox", "third");
   }
 
   @Test
@@ -850,25 +849,6 @@ class RealNodeTest {
     Path exported = directory.resolve("out.jsonl");
     run(ExitCode.OK, "export", exported.toString());
     assertThat(byConversation(exported)).isEqualTo(byConversation(log));
-    assertInboxesHoldEachLineOnce(log);
-  }
-
-  private void assertInboxesHoldEachLineOnce(Path log) throws Exception {
-    Participants participants = new Participants(20);
-    Map<String, Long> copies = new TreeMap<>();
-    for (String line : Files.readAllLines(log)) {
-      ChatMessage message = ChatFormat.parse(line.getBytes(StandardCharsets.UTF_8));
-      participants
-          .speak(message.conversation(), message.sender())
-          .forEach(user -> copies.merge(user, 1L, Long::sum));
-    }
-    try (TidelineClient client = TidelineClient.connect(endpoint)) {
-      assertThat(copies)
-          .allSatisfy(
-              (user, count) ->
-                  assertThat(client.head(TimelineKey.of("inbox", user)).lastSequenceId())
-                      .isEqualTo(count));
-    }
   }
 
   @Tag("slow")

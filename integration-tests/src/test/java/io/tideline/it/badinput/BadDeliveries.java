@@ -9,12 +9,10 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_NAME;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
 import io.grpc.Status;
 import io.tideline.it.harness.Wire;
 import io.tideline.proto.v1.CheckDeliveryRequest;
-import java.util.Collections;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -93,21 +91,7 @@ final class BadDeliveries {
             ERROR_REASON_IDENTIFIER_ARITY,
             "conversation_fields",
             "2 fields",
-            "1 fields"),
-        invalid(
-            "delivery matched by an empty field name",
-            check(request().addMatchFields("")),
-            ERROR_REASON_INVALID_NAME,
-            "match_fields",
-            "",
-            "1..255 bytes"),
-        invalid(
-            "delivery matched by 17 fields",
-            check(request().addAllMatchFields(Collections.nCopies(17, "text"))),
-            ERROR_REASON_TOO_MANY,
-            "match_fields",
-            "17",
-            "16"));
+            "1 fields"));
   }
 
   private static CheckDeliveryRequest.Builder request() {

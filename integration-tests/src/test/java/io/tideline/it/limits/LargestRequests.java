@@ -315,7 +315,6 @@ final class LargestRequests {
                     .setInboxStore(DENSE)
                     .addConversationFields("c".repeat(255))
                     .setSequenceIdField("s".repeat(255))
-                    .addAllMatchFields(Collections.nCopies(16, "m".repeat(255)))
                     .build()),
             entry(
                 "TimelineService/Sync",

@@ -2,7 +2,6 @@ package io.tideline.server.http;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_MALFORMED_REQUEST;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_DEEP;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 
 import com.fasterxml.jackson.core.JsonLocation;
@@ -55,7 +54,7 @@ final class JsonRequest {
       }
       return request.wire.toBytes();
     } catch (CharacterCodingException e) {
-      throw JsonText.notIn(UTF_8, text);
+      throw JsonText.notUtf8(text);
     } catch (JsonProcessingException e) {
       JsonLocation at = e.getLocation();
       String where =

@@ -13,8 +13,6 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
-import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -41,12 +39,6 @@ final class RequestBody {
 
   /** Room for a body before any of it has come. */
   private static final int FIRST_BYTES = 512;
-
-  /**
-   * Heap for a byte that is recoded, at worst: as a char (2), in a String (2), in UTF-8 and its
-   * copy (6).
-   */
-  private static final int RECODING_FACTOR = 10;
 
   private final Request request;
   private final int bytesMax;
@@ -154,22 +146,10 @@ final class RequestBody {
 
   /** The wire form of a message that is this body, or is in it. */
   byte[] toWire(Codec codec, Descriptor type, byte[] message) {
-    return codec.toWire(type, codec == Codec.JSON ? inUtf8(message) : message, memory);
-  }
-
-  private byte[] inUtf8(byte[] json) {
-    Charset charset = JsonText.charset(json, request.getHeaders().get("Content-Type"));
-    if (charset.equals(StandardCharsets.UTF_8)) {
-      return json;
+    if (codec == Codec.JSON) {
+      JsonText.requireUtf8(request.getHeaders().get("Content-Type"));
     }
-    long recoding = (long) RECODING_FACTOR * json.length;
-    memory.reserve(recoding);
-    byte[] recoded = JsonText.toUtf8(json, charset);
-    memory.release(json.length + recoding - recoded.length);
-    if (recoded.length > bytesMax) {
-      throw tooLarge(" in UTF-8");
-    }
-    return recoded;
+    return codec.toWire(type, message, memory);
   }
 
   private byte[] readAll(InputStream in, String form) throws IOException {

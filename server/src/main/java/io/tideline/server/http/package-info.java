@@ -45,9 +45,9 @@
  *
  * <h2>Encodings</h2>
  *
- * <p>JSON is UTF-8, unless its first bytes show UTF-16 or UTF-32, or {@code Content-Type} names a
- * {@code charset}. Valid UTF-8 wins over the labels ISO-8859-1 and windows-1252. A byte order mark
- * is ignored, and invalid bytes are rejected.
+ * <p>JSON is UTF-8. A byte order mark is ignored, and invalid bytes are rejected. So is another
+ * {@code charset} in {@code Content-Type}, apart from the labels that libraries send by default:
+ * US-ASCII, ISO-8859-1 and windows-1252.
  *
  * <h2>Readiness</h2>
  *

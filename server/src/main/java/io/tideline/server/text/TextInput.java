@@ -1,85 +1,68 @@
 package io.tideline.server.text;
 
-import static java.nio.charset.StandardCharsets.UTF_16BE;
-import static java.nio.charset.StandardCharsets.UTF_16LE;
-import static java.nio.charset.StandardCharsets.UTF_32BE;
-import static java.nio.charset.StandardCharsets.UTF_32LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.io.PushbackInputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
-import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
+import org.apache.commons.io.ByteOrderMark;
+import org.apache.commons.io.Charsets;
+import org.apache.commons.io.input.BOMInputStream;
+import org.apache.commons.io.input.ReaderInputStream;
 
 /**
- * Reads text as people save it: UTF-8, UTF-16 or UTF-32, with or without a byte order mark. Without
- * a mark, the zero bytes of a first ASCII character tell the encoding, as in YAML 1.2, section 5.2.
- * Other encodings cannot be told apart, so they are refused and never guessed.
+ * Reads text as people save it: UTF-8, or the UTF-16 or UTF-32 that a byte order mark names. Other
+ * encodings cannot be told apart, so they are refused and never guessed.
  */
 public final class TextInput {
   private static final String BYTE_ORDER_MARK = "\uFEFF";
-  private static final int HEAD_BYTES = 4;
-
-  /** The start of UTF-32 also fits UTF-16, so it is tried first. */
-  private static final List<Charset> WIDE = List.of(UTF_32BE, UTF_32LE, UTF_16BE, UTF_16LE);
 
   private TextInput() {}
 
   /**
-   * The text of {@code source} as UTF-8 without a byte order mark, in bounded memory. Bytes that
-   * are wrong in the source's encoding arrive as bytes that are wrong in UTF-8. So a reader of
-   * lines can {@link #decode} each line, and skip a bad one. Closing the result closes the source.
+   * The text of {@code source} as UTF-8 without a byte order mark, in bounded memory. UTF-8 passes
+   * unchecked, so a reader of lines can {@link #decode} each line, and skip a bad one. Wrong bytes
+   * of UTF-16 or UTF-32 cause a {@link CharacterCodingException}. Closing the result closes the
+   * source.
    */
   public static InputStream asUtf8(InputStream source) throws IOException {
-    PushbackInputStream in = new Peeked(source);
-    byte[] head = head(in);
-    Charset charset = wideCharset(head).orElse(UTF_8);
-    byte[] mark = BYTE_ORDER_MARK.getBytes(charset);
-    int start = startsWith(head, mark) ? mark.length : 0;
-    in.unread(head, start, head.length - start);
-    return charset.equals(UTF_8) ? in : new Utf8Transcoder(in, charset);
-  }
-
-  /** UTF-16 or UTF-32, if the first bytes of a text show one. */
-  public static Optional<Charset> wideCharset(byte[] text) {
-    return WIDE.stream().filter(wide -> fits(text, wide)).findFirst();
-  }
-
-  /** No more than it takes to tell the encoding: somebody may have typed one short line. */
-  private static byte[] head(PushbackInputStream in) throws IOException {
-    byte[] two = in.readNBytes(2);
-    if (two.length < 2 || (two[0] != 0 && two[1] != 0 && Byte.toUnsignedInt(two[0]) < 0xEF)) {
-      return two;
+    PushbackInputStream in = new PushbackInputStream(source);
+    byte[] first = in.readNBytes(1);
+    in.unread(first);
+    // The search for a mark waits for four bytes, and somebody may have typed a shorter line.
+    if (first.length == 0 || (first[0] != 0 && Byte.toUnsignedInt(first[0]) < 0xEF)) {
+      return in;
     }
-    in.unread(two);
-    return in.readNBytes(HEAD_BYTES);
+    BOMInputStream text =
+        BOMInputStream.builder()
+            .setInputStream(in)
+            .setByteOrderMarks(
+                ByteOrderMark.UTF_8,
+                ByteOrderMark.UTF_16BE,
+                ByteOrderMark.UTF_16LE,
+                ByteOrderMark.UTF_32BE,
+                ByteOrderMark.UTF_32LE)
+            .get();
+    Charset charset = Charsets.toCharset(text.getBOMCharsetName(), UTF_8);
+    return charset.equals(UTF_8)
+        ? text
+        : ReaderInputStream.builder()
+            .setReader(new InputStreamReader(text, charset.newDecoder()))
+            .setCharset(UTF_8)
+            .get();
   }
 
   /** For text that was decoded elsewhere, as an argument of the form {@code "$(cat FILE)"} is. */
   public static String withoutByteOrderMark(String text) {
     return text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
-  }
-
-  private static boolean fits(byte[] head, Charset charset) {
-    byte[] mark = BYTE_ORDER_MARK.getBytes(charset);
-    if (head.length < mark.length) {
-      return false;
-    }
-    return startsWith(head, mark)
-        || new String(head, 0, mark.length, charset).matches("[\\x01-\\x7F]");
-  }
-
-  private static boolean startsWith(byte[] bytes, byte[] start) {
-    return bytes.length >= start.length
-        && Arrays.equals(bytes, 0, start.length, start, 0, start.length);
   }
 
   /**
@@ -100,11 +83,19 @@ public final class TextInput {
 
   /** As {@link #read(Path, String, int)}, to the end of a stream, which stays open. */
   public static String read(InputStream source, String what, int bytesMax) throws IOException {
-    byte[] bytes = asUtf8(source).readNBytes(bytesMax + 1);
+    byte[] bytes;
+    try {
+      bytes = asUtf8(source).readNBytes(bytesMax + 1);
+    } catch (CharacterCodingException _) {
+      throw new NotTextException("is not in the encoding of its byte order mark; save it as UTF-8");
+    }
     if (bytes.length > bytesMax) {
       throw new NotTextException(
           String.format(
               Locale.ROOT, "is too large for %s: it has more than %,d bytes", what, bytesMax));
+    }
+    if (bytes.length > 1 && (bytes[0] == 0) != (bytes[1] == 0)) {
+      throw new NotTextException("looks like UTF-16, but has no byte order mark; save it as UTF-8");
     }
     return decode(bytes);
   }
@@ -138,18 +129,5 @@ public final class TextInput {
             utf8[bytes.position()],
             hasLines ? "line " + line + ", " : "",
             lastLine.codePointCount(0, lastLine.length()) + 1));
-  }
-
-  /** Returns the bytes that were pushed back at once, where its parent would wait for more. */
-  private static final class Peeked extends PushbackInputStream {
-    Peeked(InputStream source) {
-      super(source, HEAD_BYTES);
-    }
-
-    @Override
-    public int read(byte[] bytes, int offset, int length) throws IOException {
-      int pushedBack = HEAD_BYTES - pos;
-      return super.read(bytes, offset, pushedBack > 0 ? Math.min(length, pushedBack) : length);
-    }
   }
 }

@@ -1,6 +1,7 @@
 package io.tideline.server.http;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -125,54 +126,41 @@ final class RequestBodyTest {
 
   @ParameterizedTest
   @CsvSource({
-    "UTF-8,        true,  '',                        Grüße 北京 😀",
-    "UTF-8,        true,  ; charset=iso-8859-1,      Grüße 北京 😀",
-    "UTF-8,        false, ;charset=utf8,             Grüße 北京 😀",
-    "UTF-8,        false, ; charset=us-ascii,        Grüße 北京 😀",
-    "UTF-8,        false, ; charset=ISO-8859-1,      Grüße 北京 😀",
-    "UTF-8,        false, ; charset=windows-1252,    Grüße 北京 😀",
-    "UTF-8,        false, ; charset=utf8mb4,         Grüße 北京 😀",
-    "GBK,          false, ; charset=gbk,             学习", // These bytes are valid UTF-8, too.
-    "UTF-16LE,     true,  '',                        Grüße 北京 😀",
-    "UTF-16BE,     true,  ; charset=utf-8,           Grüße 北京 😀",
-    "UTF-16LE,     false, ; charset=utf-16,          Grüße 北京 😀",
-    "UTF-16BE,     false, '',                        Grüße 北京 😀",
-    "UTF-32LE,     true,  '',                        Grüße 北京 😀",
-    "ISO-8859-1,   false, ; charset=ISO-8859-1,      Grüße",
-    "windows-1252, false, '; v=1; Charset=\"cp1252\"', 5 €",
+    "true,  '',                        Grüße 北京 😀",
+    "true,  ; charset=iso-8859-1,      Grüße 北京 😀",
+    "false, ;charset=utf8,             Grüße 北京 😀",
+    "false, ; charset=us-ascii,        Grüße 北京 😀",
+    "false, ; charset=ISO-8859-1,      Grüße 北京 😀",
+    "false, ; charset=windows-1252,    Grüße 北京 😀",
+    "false, ; charset=utf8mb4,         Grüße 北京 😀",
   })
-  void jsonIsReadInItsEncoding(String charset, boolean isMarked, String parameters, String text)
+  void utf8IsReadWithAMarkOrADefaultLabel(boolean isMarked, String parameters, String text)
       throws Exception {
-    String timeline = charset + isMarked + parameters.hashCode();
+    String timeline = isMarked + "-" + parameters.hashCode();
     String saved = (isMarked ? "\ufeff" : "") + append(timeline, text) + "\r\n";
 
-    assertServed(post("Append", JSON + parameters, saved.getBytes(charset)));
-    assertServed(post("Append", JSON + parameters, gzip(saved.getBytes(charset)), GZIP));
+    assertServed(post("Append", JSON + parameters, saved.getBytes(UTF_8)));
+    assertServed(post("Append", JSON + parameters, gzip(saved.getBytes(UTF_8)), GZIP));
     assertThat(texts(timeline)).containsExactly(text, text);
   }
 
   @Test
-  void textThatIsNotInItsEncodingIsRefused() throws Exception {
+  void anotherEncodingIsRefused() throws Exception {
     String json = append("refused", "café");
     byte[] latin1 = json.getBytes(ISO_8859_1);
-    byte[] halfACharacter = Bytes.concat(json.getBytes("UTF-16LE"), new byte[] {' '});
+    // These bytes are valid UTF-8, too.
+    byte[] gbk = append("refused", "学习").getBytes("GBK");
 
     Refusal unlabelled = http.refused(400, post("Append", JSON, latin1));
     assertThat(unlabelled.reason()).isEqualTo("INVALID_UTF8");
     assertThat(unlabelled.message()).contains("not UTF-8 at byte " + (json.indexOf('é') + 1));
-    assertThat(http.refused(400, post("Append", JSON, halfACharacter)).message())
-        .contains("not UTF-16LE");
-    assertThat(http.refused(400, post("Append", JSON + "; charset=runes", latin1)).message())
-        .contains("Content-Type", "runes");
+    assertThat(http.refused(400, post("Append", JSON + "; charset=latin1", latin1)).reason())
+        .isEqualTo("INVALID_UTF8");
+    assertThat(http.refused(400, post("Append", JSON, json.getBytes(UTF_16))).message())
+        .contains("not UTF-8 at byte 1");
+    assertThat(http.refused(400, post("Append", JSON + "; charset=gbk", gbk)).message())
+        .contains("Content-Type", "gbk");
     assertThat(texts("refused")).isEmpty();
-  }
-
-  @Test
-  void theLimitIsOnJsonInUtf8() throws Exception {
-    byte[] latin1 = append("long", "é".repeat(Limits.REQUEST_BYTES_MAX / 2)).getBytes(ISO_8859_1);
-
-    assertThat(http.refused(400, post("Append", JSON + "; charset=latin1", latin1)).message())
-        .contains("8388608 bytes in UTF-8");
   }
 
   private static String append(String timeline, String text) {

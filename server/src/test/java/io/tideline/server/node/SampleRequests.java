@@ -34,7 +34,7 @@ public final class SampleRequests {
       UpdateMeta {$S,$T,"removeFields":["text"]}
       BatchPutMeta {$S,"items":[{$T,"fields":$M,"mustNotExist":true}],"requestId":"b"}
       BatchGetMeta {$S,"timelines":[$I]}
-      CheckDelivery {$S,$T,"user":$I,"inboxStore":$N,"conversationFields":["c"],"matchFields":["text"]}
+      CheckDelivery {$S,$T,"user":$I,"inboxStore":$N,"conversationFields":["c"],"sequenceIdField":"n"}
       GetMeta {$S,$T}
       ListMeta {$S}
       SearchMessages {$S}

@@ -1,6 +1,7 @@
 package io.tideline.server.text;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -22,7 +23,7 @@ final class TextInputTest {
   void everyUnicodeEncodingGivesTheSameText(String encoding) throws IOException {
     Charset charset = Charset.forName(encoding);
     for (String text : List.of("", "a", "ab", "{Zürich 東京 🌊}\r\n".repeat(5_000))) {
-      for (String mark : List.of("", "\uFEFF")) {
+      for (String mark : charset.equals(UTF_8) ? List.of("", "\uFEFF") : List.of("\uFEFF")) {
         byte[] saved = (mark + text).getBytes(charset);
 
         assertThat(read(new ByteArrayInputStream(saved))).isEqualTo(text);
@@ -41,12 +42,14 @@ final class TextInputTest {
   }
 
   @Test
-  void brokenUtf16SpoilsOnlyItsOwnLine() throws IOException {
-    // a, half of a pair, line feed, b, half of a unit
-    byte[] saved = HexFormat.of().parseHex("fffe" + "6100" + "3dd8" + "0a00" + "6200" + "63");
+  void utf16ThatIsBrokenOrHasNoMarkIsRefused() {
+    // a, half of a pair, line feed
+    byte[] broken = HexFormat.of().parseHex("fffe" + "6100" + "3dd8" + "0a00");
 
-    assertThat(TextInput.asUtf8(new ByteArrayInputStream(saved)).readAllBytes())
-        .isEqualTo(HexFormat.of().parseHex("61ff0a62ff"));
+    assertThatThrownBy(() -> read(new ByteArrayInputStream(broken)))
+        .hasMessageContaining("is not in the encoding of its byte order mark");
+    assertThatThrownBy(() -> read(new ByteArrayInputStream("a: b".getBytes(UTF_16LE))))
+        .hasMessageContaining("has no byte order mark");
   }
 
   @Test

@@ -23,6 +23,7 @@ public final class BoundedLines {
   private long number;
   private boolean afterCarriageReturn;
   private boolean isCut;
+  private boolean hasLineBreak;
 
   /** The caller closes {@code in}. */
   public BoundedLines(InputStream in, int bytesMax) {
@@ -33,17 +34,18 @@ public final class BoundedLines {
   /** The next line, null at the end. Of one that is too long, only the beginning is read. */
   public byte @Nullable [] next() throws IOException {
     while (isCut && hasByte()) {
-      position = lineEnd();
+      position = lineEnd(position);
       isCut = !takeLineBreak();
     }
     if (afterCarriageReturn && hasByte() && buffer[position] == '\n') {
       position++;
     }
     afterCarriageReturn = false;
+    hasLineBreak = false;
     List<byte[]> parts = new ArrayList<>();
     int size = 0;
     while (!isCut && hasByte()) {
-      int end = lineEnd();
+      int end = lineEnd(position);
       int kept = Math.min(end - position, bytesMax - size);
       parts.add(Arrays.copyOfRange(buffer, position, position + kept));
       size += kept;
@@ -79,6 +81,20 @@ public final class BoundedLines {
     return isCut;
   }
 
+  /** Whether the last line ended with a line break. */
+  public boolean hasLineBreak() {
+    return hasLineBreak;
+  }
+
+  /** Whether a further line that is not blank can be read without a wait. */
+  public boolean hasBuffered() {
+    int index = position;
+    while (index < limit && Character.isWhitespace(buffer[index])) {
+      index++;
+    }
+    return lineEnd(index) < limit;
+  }
+
   /** Of the last line, from 1. */
   public long number() {
     return number;
@@ -100,8 +116,8 @@ public final class BoundedLines {
     return whole;
   }
 
-  private int lineEnd() {
-    int end = position;
+  private int lineEnd(int from) {
+    int end = from;
     while (end < limit && buffer[end] != '\n' && buffer[end] != '\r') {
       end++;
     }
@@ -113,6 +129,7 @@ public final class BoundedLines {
       return false;
     }
     afterCarriageReturn = buffer[position++] == '\r';
+    hasLineBreak = true;
     return true;
   }
 

@@ -2,6 +2,7 @@ package io.tideline.tools.cli;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
@@ -119,6 +120,12 @@ public final class ErrorReports implements IExecutionExceptionHandler, IParamete
               exists.getFile() + " exists already",
               "Choose another name, or remove it first.",
               exists);
+      case CharacterCodingException malformed ->
+          new ToolException(
+              ExitCode.DATA,
+              "the input is cut off, or has bytes that are no text in its encoding",
+              "Save it as UTF-8.",
+              malformed);
       case IOException io ->
           new ToolException(
               ExitCode.IO,

@@ -51,7 +51,7 @@ final class NodeTraining {
     try (TidelineServer server =
         TidelineServer.start(TrainingNode.config(directory.resolve("data"), 0))) {
       String endpoint = server.info().address().grpcAddress();
-      command(endpoint, "import", chat(directory).toString(), "--inbox", "inbox");
+      command(endpoint, "import", chat(directory).toString());
       CommandTraining.useEveryDay(endpoint);
       MessengerTraining.run(endpoint);
     }

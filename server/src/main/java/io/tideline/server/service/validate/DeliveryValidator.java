@@ -19,13 +19,11 @@ import org.jspecify.annotations.Nullable;
 public final class DeliveryValidator {
 
   private static final int USER_FIELDS_MAX = 4;
-  private static final int MATCH_FIELDS_MAX = 16;
 
   private static final FieldPath USER = FieldPath.of("user");
   private static final FieldPath MEMBERSHIP_STORE = FieldPath.of("membership_store");
   private static final FieldPath CONVERSATION_FIELDS = FieldPath.of("conversation_fields");
   private static final FieldPath SEQUENCE_ID_FIELD = FieldPath.of("sequence_id_field");
-  private static final FieldPath MATCH_FIELDS = FieldPath.of("match_fields");
 
   private DeliveryValidator() {}
 
@@ -130,19 +128,10 @@ public final class DeliveryValidator {
               + " fields; name the inbox entries' field for each");
     }
     request.getConversationFieldsList().forEach(name -> Check.fieldName(CONVERSATION_FIELDS, name));
-    if (request.getSequenceIdField().isEmpty()) {
-      Check.required(
-          request.getMatchFieldsCount() > 0,
-          SEQUENCE_ID_FIELD,
-          "name the inbox entries' field with the original's id, or give match_fields");
-    } else {
-      Check.fieldName(SEQUENCE_ID_FIELD, request.getSequenceIdField());
-    }
-    Check.countAtMost(
-        MATCH_FIELDS,
-        request.getMatchFieldsCount(),
-        MATCH_FIELDS_MAX,
-        "name only those that tell messages apart");
-    request.getMatchFieldsList().forEach(name -> Check.fieldName(MATCH_FIELDS, name));
+    Check.required(
+        !request.getSequenceIdField().isEmpty(),
+        SEQUENCE_ID_FIELD,
+        "name the inbox entries' field with the original's id");
+    Check.fieldName(SEQUENCE_ID_FIELD, request.getSequenceIdField());
   }
 }

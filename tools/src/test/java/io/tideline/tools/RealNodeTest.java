@@ -353,7 +353,7 @@ class RealNodeTest {
     }
     try (TidelineClient client = TidelineClient.connect(endpoint)) {
       client.cursors().commit(TimelineKey.of("talks", "calm"), "ana", 1);
-      client.recall(TimelineKey.of("talks", "calm"), 4, false);
+      client.recall(TimelineKey.of("talks", "calm"), 4);
       AppendItem item = AppendItem.of(TimelineKey.of("talks", "busy"), Message.of("sender", "bob"));
       for (int i = 0; i < 2; i++) {
         client.appendAll(Collections.nCopies(600, item)).forEach(AppendOutcome::orThrow);
@@ -365,7 +365,7 @@ class RealNodeTest {
         .isEqualTo(
             """
       {"timeline":"empty","unread":0,"unchecked":0,"capped":false,"last_sequence_id":0,"cursor_sequence_id":0}
-      {"timeline":"calm","unread":1,"unchecked":0,"capped":false,"last_sequence_id":4,"cursor_sequence_id":1}
+      {"timeline":"calm","unread":1,"unchecked":0,"capped":false,"last_sequence_id":5,"cursor_sequence_id":1}
       {"timeline":"busy","unread":1000,"unchecked":0,"capped":true,"last_sequence_id":1200,"cursor_sequence_id":0}
       """);
     assertThat(typed(ExitCode.OK, count)).contains("1,000+");

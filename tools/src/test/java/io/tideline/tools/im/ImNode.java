@@ -30,9 +30,9 @@ final class ImNode implements AutoCloseable {
   /** Null if the node is open. */
   private final @Nullable UserTokenSigner signer;
 
-  /** An open one, with further settings. */
-  ImNode(Path directory, Duration inboxTtl, String... settings) throws Exception {
-    this(directory, inboxTtl, false, settings);
+  /** An open one. */
+  ImNode(Path directory, Duration inboxTtl) throws Exception {
+    this(directory, inboxTtl, false);
   }
 
   /**
@@ -42,8 +42,7 @@ final class ImNode implements AutoCloseable {
     return new ImNode(directory, inboxTtl, true);
   }
 
-  private ImNode(Path directory, Duration inboxTtl, boolean isClosed, String... settings)
-      throws Exception {
+  private ImNode(Path directory, Duration inboxTtl, boolean isClosed) throws Exception {
     NodeConfig config =
         NodeConfig.defaults()
             .with(
@@ -52,8 +51,7 @@ final class ImNode implements AutoCloseable {
                 "raft.port=0",
                 "http.port=0",
                 "log.segment_bytes=1048576",
-                "memory.off_heap_bytes=134217728")
-            .with(settings);
+                "memory.off_heap_bytes=134217728");
     TidelineClientBuilder builder = TidelineClient.builder();
     if (isClosed) {
       Path certs = directory.resolve("certs");

@@ -219,34 +219,15 @@ class ImTerminalTest {
   }
 
   @Test
-  void reactionsAndMarkingAsUnreadWaitForFinalizeAndAllElseDoesNot(@TempDir Path home)
-      throws Exception {
-    try (ImNode old = new ImNode(home, Duration.ofDays(1), "cluster.auto_finalize=false")) {
-      Screen ida = new Screen(old, "--user", "ida", "--to", "jon");
+  void aUserRecallsReactsAndMarksAsUnread(@TempDir Path home) throws Exception {
+    try (ImNode own = new ImNode(home, Duration.ofDays(1))) {
+      Screen ida = new Screen(own, "--user", "ida", "--to", "jon");
       ida.awaitShown("In single:ida:jon.");
-      old.im.send("single:ida:jon", "jon", "two\nlines " + "😀".repeat(40), Im.newKey());
+      own.im.send("single:ida:jon", "jon", "two\nlines " + "😀".repeat(40), Im.newKey());
       ida.type("hello");
       ida.awaitShown("#2 ida: hello");
-      assertThat(old.im.search("ida", "hello", 5).hits()).hasSize(1);
-      assertThat(old.im.search("ida", "\"hello\" -absent", 5).hits()).hasSize(1);
-      assertThat(old.im.search("ida", "hel* -hello", 5).hits()).isEmpty();
-      assertThat(old.im.search("ida", "-hello", 5).hits()).isEmpty();
-      assertThat(old.im.search("ida", "--hello", 5).hits()).hasSize(1);
-      assertThat(old.im.searchWhileTyping("ida", "hello -h", 5).hits()).hasSize(1);
-      assertThat(old.im.searchWhileTyping("ida", "hel", 5).hits()).hasSize(1);
-      ida.type("/history 1");
       ida.type("/recall 2");
-      ida.type("/react 1 👍");
-      ida.type("/unread");
-      ida.type("/list");
       String preview = "jon: two lines " + "😀".repeat(30) + "…";
-      ida.awaitShown("single:ida:jon  " + preview);
-      assertThat(ida.out.toString().lines())
-          .filteredOn(line -> line.startsWith("!"))
-          .hasSize(2)
-          .allMatch(line -> line.contains("finalize"));
-
-      old.client.admin().finalizeUpgrade();
 
       ida.type("/react 1 👍");
       ida.awaitShown("😀 [👍 1]");
@@ -256,7 +237,7 @@ class ImTerminalTest {
       ida.type("/list");
       assertThat(ida.quit())
           .contains("! there is no message #2", "single:ida:jon  1 unread  " + preview);
-      assertThat(old.im.message("single:ida:jon", 1).orElseThrow().reactionCounts()).isEmpty();
+      assertThat(own.im.message("single:ida:jon", 1).orElseThrow().reactionCounts()).isEmpty();
     }
   }
 

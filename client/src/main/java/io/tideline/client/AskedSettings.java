@@ -26,8 +26,13 @@ final class AskedSettings {
     if (asked.isWithoutIndex && options.hasMessageIndex()) {
       throw refusal(store, "message_index", "none", "an index");
     }
-    asked.index.ifPresent(schema -> requireFields(store, "message_index", WireIndexes.toWire(schema), options.getMessageIndex()));
-    asked.metaIndex.ifPresent(schema -> requireFields(store, "meta_index", WireIndexes.toWire(schema), options.getMetaIndex()));
+    asked.index.ifPresent(
+        schema ->
+            requireFields(
+                store, "message_index", WireIndexes.toWire(schema), options.getMessageIndex()));
+    asked.metaIndex.ifPresent(
+        schema ->
+            requireFields(store, "meta_index", WireIndexes.toWire(schema), options.getMetaIndex()));
     if (options.hasDelivery()) {
       DeliveryOptions delivery = options.getDelivery();
       requireLimit(
@@ -50,10 +55,10 @@ final class AskedSettings {
     }
   }
 
-  private static void requireFields(Store store, String option, IndexSchema asked, IndexSchema index) {
+  private static void requireFields(
+      Store store, String option, IndexSchema asked, IndexSchema index) {
     for (IndexField field : asked.getFieldsList()) {
-      if (index.getFieldsList().stream()
-          .noneMatch(present -> isAsAsked(present, field))) {
+      if (index.getFieldsList().stream().noneMatch(present -> isAsAsked(present, field))) {
         throw refusal(
             store,
             option,

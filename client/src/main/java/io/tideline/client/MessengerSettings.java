@@ -41,7 +41,8 @@ public final class MessengerSettings {
 
   /** Inboxes of 14 days, an index on "sender" and "text", and the server's limits. */
   public static MessengerSettings defaults() {
-    return new MessengerSettings(Optional.empty(), Optional.empty(), false, 0, 0, Optional.empty(), Optional.empty());
+    return new MessengerSettings(
+        Optional.empty(), Optional.empty(), false, 0, 0, Optional.empty(), Optional.empty());
   }
 
   /** A device that stays away for longer is served from the conversations, which costs more. */
@@ -52,25 +53,44 @@ public final class MessengerSettings {
         isWithoutIndex,
         fanOutMembersMax,
         backlogEntriesMax,
-        changeRetention, metaIndex);
+        changeRetention,
+        metaIndex);
   }
 
   /** What of the messages can be searched. An existing index may have further fields. */
   public MessengerSettings withIndex(IndexSchema schema) {
     return new MessengerSettings(
-        inboxTtl, Optional.of(schema), false, fanOutMembersMax, backlogEntriesMax, changeRetention, metaIndex);
+        inboxTtl,
+        Optional.of(schema),
+        false,
+        fanOutMembersMax,
+        backlogEntriesMax,
+        changeRetention,
+        metaIndex);
   }
 
   /** For a messenger without search. */
   public MessengerSettings withoutIndex() {
     return new MessengerSettings(
-        inboxTtl, Optional.empty(), true, fanOutMembersMax, backlogEntriesMax, changeRetention, metaIndex);
+        inboxTtl,
+        Optional.empty(),
+        true,
+        fanOutMembersMax,
+        backlogEntriesMax,
+        changeRetention,
+        metaIndex);
   }
 
   /** What of a conversation's meta can be searched. An existing index may have further fields. */
   public MessengerSettings withMetaIndex(IndexSchema schema) {
     return new MessengerSettings(
-        inboxTtl, index, isWithoutIndex, fanOutMembersMax, backlogEntriesMax, changeRetention, Optional.of(schema));
+        inboxTtl,
+        index,
+        isWithoutIndex,
+        fanOutMembersMax,
+        backlogEntriesMax,
+        changeRetention,
+        Optional.of(schema));
   }
 
   /** See {@link DeliverySettings#withFanOutMembersMax}. */
@@ -98,7 +118,8 @@ public final class MessengerSettings {
         isWithoutIndex,
         fanOutMembersMax,
         backlogEntriesMax,
-        Optional.of(Limits.positive("change retention", retention)), metaIndex);
+        Optional.of(Limits.positive("change retention", retention)),
+        metaIndex);
   }
 
   Duration newInboxTtl() {

@@ -50,7 +50,11 @@ class PagesTest {
   /** Of the launcher's script. */
   private static final Set<String> OPTIONS_OF_OTHERS = Set.of("--make-cache");
 
-  private static final List<String> REMOVED = List.of("tideline store alter --no-delivery");
+  private static final List<String> REMOVED =
+      Page.read("integration-tests/src/test/resources/released/commands.breaks.txt")
+          .text()
+          .lines()
+          .toList();
 
   private static final Pattern GUIDE_MARK =
       Pattern.compile("|setup|serves|crashes|long|on=[\\d,]+");

@@ -62,10 +62,6 @@ final class ImStores {
     return TimelineKey.of(CONVERSATIONS, conversation);
   }
 
-  static TimelineKey inbox(String user) {
-    return TimelineKey.of(INBOXES, user);
-  }
-
   static TimelineKey membership(String user, String conversation) {
     return TimelineKey.of(MEMBERSHIPS, user, conversation);
   }

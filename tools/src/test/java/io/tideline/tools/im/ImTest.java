@@ -169,7 +169,8 @@ class ImTest {
     assertThat(im.send(group, "r1", "once", key)).isEqualTo(id);
 
     assertThat(node.phone("r2").pull().shown(group)).containsExactly("r1: once");
-    assertThat(node.client.head(ImStores.inbox("r3")).lastSequenceId()).isEqualTo(1);
+    assertThat(node.client.head(TimelineKey.of(ImStores.INBOXES, "r3")).lastSequenceId())
+        .isEqualTo(1);
   }
 
   @Test
@@ -181,7 +182,7 @@ class ImTest {
     im.send(group, "j1", "secret", key);
 
     im.awaitDelivery(group);
-    assertThat(node.client.scan(ScanSpec.of(ImStores.inbox("j2"))))
+    assertThat(node.client.scan(ScanSpec.of(TimelineKey.of(ImStores.INBOXES, "j2"))))
         .extracting(entry -> entry.message().getString(ImMessage.TEXT).orElseThrow())
         .containsExactly("j2 joined");
   }
@@ -581,7 +582,7 @@ class ImTest {
         .extracting(ImMessage::kind)
         .containsExactly(ImMessage.Kind.WITHHELD);
     assertThat(im.search("q2", "secret", 10).hits()).isEmpty();
-    assertThat(node.client.scan(ScanSpec.of(ImStores.inbox("q2"))))
+    assertThat(node.client.scan(ScanSpec.of(TimelineKey.of(ImStores.INBOXES, "q2"))))
         .noneMatch(
             entry -> entry.message().getString(ImMessage.TEXT).orElse("").contains("secret"));
   }

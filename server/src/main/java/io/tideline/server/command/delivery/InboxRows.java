@@ -102,7 +102,8 @@ public record InboxRows(List<String> identifierFields) {
     for (int i = 0; i < identifier.size(); i++) {
       fields.put(identifierFields.get(i), valueOf(identifier.get(i)));
     }
-    // A group that is large from the start is followed after id 0, which InboxSync would refuse.
+    // A group that is large from the start is followed after id 0, which the inbox sync of 0.7
+    // would refuse.
     long id =
         origin.getForgottenThrough() != 0
             ? origin.getForgottenThrough()

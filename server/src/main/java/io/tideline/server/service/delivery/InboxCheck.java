@@ -106,7 +106,8 @@ record InboxCheck(
                 .getEntriesCount()
             == 0) {
       return Steps.of(
-          DELIVERY_FINDING_UNRECOGNIZABLE, "The inbox's entries lack the fields that were named.");
+          DELIVERY_FINDING_UNRECOGNIZABLE,
+          "The inbox's entries lack the fields that name the conversation and the original's id.");
     }
     return earlier.getHasMore() || later.getHasMore()
         ? Steps.of(

@@ -10,7 +10,7 @@
 #
 # A list is a YAML list, or one text with commas. An empty value leaves the default. A path may begin with ~/.
 # In this file, ${NAME} and ${NAME:-default} take a value from the environment. Aliases and merge keys work,
-# and top-level keys that begin with x- may hold their anchors. Save the file as UTF-8 or UTF-16.
+# and top-level keys that begin with x- may hold their anchors. Save the file as UTF-8.
 
 node:
   # Name of this node in its cluster; stays with the data directory. Letters, digits, '.', '_', '-'.

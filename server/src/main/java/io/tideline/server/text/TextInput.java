@@ -32,11 +32,16 @@ public final class TextInput {
    * unchecked, so a reader of lines can {@link #decode} each line, and skip a bad one. Wrong bytes
    * of UTF-16 or UTF-32 cause a {@link CharacterCodingException}. Closing the result closes the
    * source.
+   *
+   * @throws NotTextException if it begins as UTF-16 without a mark does
    */
   public static InputStream asUtf8(InputStream source) throws IOException {
-    PushbackInputStream in = new PushbackInputStream(source);
-    byte[] first = in.readNBytes(1);
+    PushbackInputStream in = new PushbackInputStream(source, 2);
+    byte[] first = in.readNBytes(2);
     in.unread(first);
+    if (first.length == 2 && (first[0] == 0) != (first[1] == 0)) {
+      throw new NotTextException("looks like UTF-16, but has no byte order mark; save it as UTF-8");
+    }
     // The search for a mark waits for four bytes, and somebody may have typed a shorter line.
     if (first.length == 0 || (first[0] != 0 && Byte.toUnsignedInt(first[0]) < 0xEF)) {
       return in;
@@ -93,9 +98,6 @@ public final class TextInput {
       throw new NotTextException(
           String.format(
               Locale.ROOT, "is too large for %s: it has more than %,d bytes", what, bytesMax));
-    }
-    if (bytes.length > 1 && (bytes[0] == 0) != (bytes[1] == 0)) {
-      throw new NotTextException("looks like UTF-16, but has no byte order mark; save it as UTF-8");
     }
     return decode(bytes);
   }

@@ -50,6 +50,9 @@ final class TextInputTest {
         .hasMessageContaining("is not in the encoding of its byte order mark");
     assertThatThrownBy(() -> read(new ByteArrayInputStream("a: b".getBytes(UTF_16LE))))
         .hasMessageContaining("has no byte order mark");
+    // Readers of lines would take each zero byte for a character.
+    assertThatThrownBy(() -> TextInput.asUtf8(new ByteArrayInputStream("/to".getBytes(UTF_16LE))))
+        .hasMessageContaining("has no byte order mark");
   }
 
   @Test

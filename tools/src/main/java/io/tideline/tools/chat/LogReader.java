@@ -8,6 +8,7 @@ import java.io.EOFException;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -100,6 +101,13 @@ public final class LogReader implements Closeable {
       throw broken("is cut off", "", cut);
     } catch (ZipException damaged) {
       throw broken("is damaged", ": " + damaged.getMessage(), damaged);
+    } catch (CharacterCodingException wrong) {
+      throw new ToolException(
+          ExitCode.DATA,
+          "the file is cut off, or not in the encoding of its byte order mark"
+              + (last == null ? "" : ", after " + last.place()),
+          "Save it as UTF-8, and repeat the command.",
+          wrong);
     }
   }
 

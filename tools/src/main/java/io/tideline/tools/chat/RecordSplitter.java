@@ -92,10 +92,12 @@ public sealed interface RecordSplitter permits RecordSplitter.Lines, JsonElement
       int start =
           line.length >= mark && Arrays.equals(line, 0, mark, BYTE_ORDER_MARK, 0, mark) ? mark : 0;
       // Lines that were copied out of an array end with a comma.
-      int end = line.length;
-      if (end > 1 && line[end - 2] == '}' && line[end - 1] == ',') {
-        end--;
+      int visible = line.length;
+      while (visible > 0 && (line[visible - 1] == ' ' || line[visible - 1] == '\t')) {
+        visible--;
       }
+      boolean hasComma = visible > 1 && line[visible - 2] == '}' && line[visible - 1] == ',';
+      int end = hasComma ? visible - 1 : line.length;
       return new LogRecord(
           number,
           place,

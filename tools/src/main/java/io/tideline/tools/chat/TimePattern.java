@@ -17,9 +17,13 @@ import org.jspecify.annotations.Nullable;
 
 /** One spelling of times, as a pattern of {@link DateTimeFormatter} with English names. */
 public final class TimePattern {
+  /** Two digits mean 1970 to 2069, as in the spellings that need no pattern. */
+  private static final int SHORT_YEARS_END = 2070;
+
   private final String pattern;
   private final DateTimeFormatter formatter;
   private final boolean hasClock;
+  private final boolean hasShortYear;
 
   /**
    * @throws IllegalArgumentException if it is no pattern, or one that would guess a zone
@@ -32,6 +36,7 @@ public final class TimePattern {
     }
     this.pattern = pattern;
     this.hasClock = letters.matches(".*[HhKkmsa].*");
+    this.hasShortYear = letters.matches("[^yu]*(yy|uu)[^yu]*");
     this.formatter =
         new DateTimeFormatterBuilder()
             .parseCaseInsensitive()
@@ -47,6 +52,9 @@ public final class TimePattern {
       TemporalAccessor time = formatter.parse(text);
       LocalDateTime local =
           hasClock ? LocalDateTime.from(time) : LocalDate.from(time).atStartOfDay();
+      if (hasShortYear && local.getYear() >= SHORT_YEARS_END) {
+        local = local.minusYears(100);
+      }
       ZoneId zone = time.query(TemporalQueries.zone());
       ZoneOffset offset = time.query(TemporalQueries.offset());
       return WrittenTime.of(

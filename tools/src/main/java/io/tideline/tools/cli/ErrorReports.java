@@ -1,5 +1,6 @@
 package io.tideline.tools.cli;
 
+import io.tideline.server.text.NotTextException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.CharacterCodingException;
@@ -126,6 +127,9 @@ public final class ErrorReports implements IExecutionExceptionHandler, IParamete
               "the input is cut off, or has bytes that are no text in its encoding",
               "Save it as UTF-8.",
               malformed);
+      case NotTextException wrong ->
+          new ToolException(
+              ExitCode.DATA, "the input " + wrong.getMessage(), "Then repeat the command.", wrong);
       case IOException io ->
           new ToolException(
               ExitCode.IO,

@@ -41,6 +41,7 @@ class LogReaderTest {
         "[\na,\nb\n]",
         "a\nb\n",
         "A,\nB,\n",
+        "A, \nB,\t\n",
         "[A]\n[]\n[B]\n"
       })
   void everyLayoutIsReadInEveryEncodingAndPacking(String layout) throws IOException {
@@ -104,6 +105,15 @@ class LogReaderTest {
   void aWideEncodingWithoutAMarkIsNamed(String charset) {
     assertThatThrownBy(() -> read(ONE.getBytes(Charset.forName(charset))))
         .hasMessageContaining("has no byte order mark");
+  }
+
+  @Test
+  void brokenUtf16IsRefusedWithAPlace() {
+    byte[] file = (MARK + (ONE + "\n").repeat(5_000)).getBytes(Charset.forName("UTF-16LE"));
+    file[file.length - 3] = (byte) 0xDC; // The second half of a pair.
+
+    assertThatThrownBy(() -> read(file))
+        .hasMessageMatching(".*encoding of its byte order mark, after line \\d+");
   }
 
   @Test

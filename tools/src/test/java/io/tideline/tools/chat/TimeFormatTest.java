@@ -189,6 +189,18 @@ class TimeFormatTest {
         .hasMessageContainingAll("'sent'", "--time-format", pattern, text);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "yy:MM:dd, 98:03:04, 1998-03-04",
+    "yy:MM:dd, 69:03:04, 2069-03-04",
+    "yyyy:MM:dd, 2098:03:04, 2098-03-04"
+  })
+  void aYearOfTwoDigitsLiesBetween1970And2069(String pattern, String text, String day)
+      throws MalformedLineException {
+    assertThat(Instant.ofEpochMilli(spelled(pattern).millis("sent", TextNode.valueOf(text))))
+        .isEqualTo(day + "T00:00:00Z");
+  }
+
   @Test
   void aPatternTakesNoNameOfAZone() {
     assertThatThrownBy(() -> new TimePattern("yyyy-MM-dd HH:mm z"))

@@ -23,6 +23,11 @@ final class Fingerprints {
     values[size++] = fingerprint;
   }
 
+  /** How often it was added. */
+  int count(long fingerprint) {
+    return indexAfter(fingerprint, true) - indexAfter(fingerprint, false);
+  }
+
   /** Pairs a message with one of its copies here; false if none is left. */
   boolean take(long fingerprint) {
     int index = freeIndex(fingerprint, 0);
@@ -38,12 +43,12 @@ final class Fingerprints {
   }
 
   private int freeIndex(long fingerprint, int reserved) {
-    int index = taken.nextClearBit(indexOf(fingerprint));
+    int index = taken.nextClearBit(indexAfter(fingerprint, false));
     return index + reserved < size && values[index + reserved] == fingerprint ? index : -1;
   }
 
-  /** The index after all smaller values. */
-  private int indexOf(long fingerprint) {
+  /** The index after all smaller values, and after the equal ones if asked. */
+  private int indexAfter(long fingerprint, boolean afterEqual) {
     if (!sorted) {
       values = Arrays.copyOf(values, size);
       Arrays.sort(values);
@@ -53,7 +58,7 @@ final class Fingerprints {
     int high = size;
     while (low < high) {
       int middle = (low + high) >>> 1;
-      if (values[middle] < fingerprint) {
+      if (values[middle] < fingerprint || (afterEqual && values[middle] == fingerprint)) {
         low = middle + 1;
       } else {
         high = middle;

@@ -102,8 +102,8 @@
     <mongodb-driver.version>5.17.0</mongodb-driver.version>
     <!-- Shared by gRPC and Bolt, JRaft's transport. -->
     <netty.version>4.2.22.Final</netty.version>
-    <nimbus.version>10.11.2</nimbus.version>
-    <pcollections.version>5.0.0</pcollections.version>
+    <nimbus.version>11.0</nimbus.version>
+    <pcollections.version>6.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
     <postgresql.version>42.7.15</postgresql.version>
     <protobuf.version>4.37.1</protobuf.version>

@@ -36,7 +36,15 @@ public final class TextInput {
    * @throws NotTextException if it begins as UTF-16 without a mark does
    */
   public static InputStream asUtf8(InputStream source) throws IOException {
-    PushbackInputStream in = new PushbackInputStream(source, 2);
+    PushbackInputStream in =
+        new PushbackInputStream(source, 2) {
+          /** The two bytes may be a whole typed line, so they must not wait for more. */
+          @Override
+          public int read(byte[] into, int offset, int length) throws IOException {
+            int pushedBack = buf.length - pos;
+            return super.read(into, offset, pushedBack > 0 ? Math.min(length, pushedBack) : length);
+          }
+        };
     byte[] first = in.readNBytes(2);
     in.unread(first);
     if (first.length == 2 && (first[0] == 0) != (first[1] == 0)) {

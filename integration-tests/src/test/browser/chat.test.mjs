@@ -407,21 +407,26 @@ test("they reply, edit, react and recall, and each only changes their own", asyn
 });
 
 test("the bot's answer grows in both windows, and then is one message", async () => {
-  await page.evaluate(() => {
-    globalThis.drafts = new Set();
-    const list = document.getElementById("drafts");
-    new MutationObserver(() => list.firstChild && globalThis.drafts.add(list.querySelector(".text").textContent)).observe(list, { childList: true });
-  });
+  // A draft is shown for seconds only, so each window records its own.
+  for (const window of [page, phone]) {
+    await window.evaluate(() => {
+      globalThis.drafts = new Set();
+      const list = document.getElementById("drafts");
+      new MutationObserver(() => list.firstChild && globalThis.drafts.add(list.querySelector(".text").textContent)).observe(list, { childList: true });
+    });
+  }
   await write(page, "@robo what do you know?");
-  await phone.locator("#drafts").getByText("Your message has 5 words").waitFor();
+  await phone.getByText("Your message has 5 words").filter({ visible: true }).first().waitFor();
   await Promise.all([picture(page, "desktop"), picture(phone, "phone")]);
   for (const window of [page, phone]) {
     await message(window, "one ordinary message").getByText("ana: @robo what do you know?").waitFor();
     assert.equal(await window.locator("#drafts li").count(), 0);
   }
   const answer = await anas("one ordinary message").locator(".text").textContent();
-  const drafts = await page.evaluate(() => [...globalThis.drafts]);
-  assert.ok(drafts.length > 1 && drafts.every((draft) => answer.startsWith(draft)), drafts.join("\n"));
+  for (const window of [page, phone]) {
+    const drafts = await window.evaluate(() => [...globalThis.drafts]);
+    assert.ok(drafts.length > 1 && drafts.every((draft) => answer.startsWith(draft)), drafts.join("\n"));
+  }
 });
 
 test("they search, mute and leave, and have asked the server only to change the group", async () => {

@@ -46,7 +46,7 @@ cluster:
   # such as 2027-03-10T12:00:00Z, or false. A file BOOTSTRAP in the data directory allows it too, once.
   bootstrap: false
   # Whether a single node, and the founders of a new cluster, activate the newest cluster version by themselves.
-  # With false they wait for `tideline cluster finalize`, and can go back to the previous release until then.
+  # With false they stay at cluster version 0.7 until `tideline cluster finalize`, and can go back to that release.
   auto_finalize: true
   # UUID of the cluster this node must belong to. Empty: that of its certificate, or of the data directory. An empty
   # directory gets a new one; nodes with the same members create the same one. Set it to refuse data of another cluster, or if

@@ -11,12 +11,10 @@ import io.tideline.client.Filter;
 import io.tideline.client.ListOptions;
 import io.tideline.client.Message;
 import io.tideline.client.Messenger;
-import io.tideline.client.MetaUpdate;
 import io.tideline.client.PartitionBacklog;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
 import io.tideline.it.harness.PreviousRelease;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -30,47 +28,35 @@ import org.junit.jupiter.api.io.TempDir;
 final class DamagedMembershipsIT {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
-  private static final Message MUTED = Message.builder().put("muted", true).build();
 
   @TempDir private Path directory;
 
   @Test
-  void theyOpenNothingAndAreRepairedAndReported() throws IOException {
+  void theyOpenNothingAndAreRepairedAndReported() throws Exception {
     UpgradedNode node = new UpgradedNode(directory);
-    node.runRelease(PreviousRelease.V0_5, DamagedMembershipsIT::damage);
+    node.runRelease(
+        PreviousRelease.V0_5,
+        "messenger create im",
+        "meta put im_conversations team --field title=Hikers",
+        "messenger join im team host deleted former widened",
+        "messenger send im team host --field text=hello",
+        "messenger leave im team former widened",
+        "messenger send im team host --field text=secret --wait",
+        "meta update im_memberships stranger,team --field muted:bool=true --create-if-absent",
+        "meta put im_memberships former,team --field muted:bool=true",
+        "meta update im_memberships widened,team --remove through",
+        "meta delete im_memberships deleted,team");
     node.runUpgraded(DamagedMembershipsIT::repair);
-  }
-
-  private static void damage(TidelineClient client) {
-    Messenger chat = client.messenger("im").createStores();
-    client.meta().put(chat.conversation("team"), Message.of("title", "Hikers"));
-    chat.join("team", "host", "deleted", "former", "widened");
-    chat.send("team", "host", Message.of("text", "hello"));
-    chat.leave("team", "former", "widened");
-    chat.send("team", "host", Message.of("text", "secret"));
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> chat.backlog().stream().allMatch(PartitionBacklog::isDelivered));
-
-    client
-        .meta()
-        .update(record("stranger"), MetaUpdate.builder().setAll(MUTED).createIfAbsent().build());
-    client.meta().put(record("former"), MUTED);
-    client.meta().update(record("widened"), MetaUpdate.builder().remove("through").build());
-    client.meta().delete(record("deleted"));
-    assertThat(chat.search("stranger", "secret").hits()).hasSize(1);
   }
 
   private static void repair(TidelineClient client) {
     Messenger chat = client.messenger("im");
     client.stores().awaitIndexes(chat.store(), TIMEOUT);
-    assertThat(client.admin().versions().active()).isEqualTo("0.5");
     assertThat(chat.conversations("stranger")).isEmpty();
     for (String user : List.of("stranger", "former", "widened")) {
       assertThat(chat.search(user, "secret").hits()).isEmpty();
     }
 
-    client.admin().finalizeUpgrade();
     await()
         .atMost(TIMEOUT)
         .until(() -> chat.backlog().stream().allMatch(PartitionBacklog::isDelivered));

@@ -296,17 +296,13 @@ final class JsonValuesTest {
   }
 
   @Test
-  void jsonWaitsForFinalizeAndOutlastsARestart() throws Exception {
-    NodeConfig config =
-        TestNode.config(directory.resolve("own")).with("cluster.auto_finalize=false");
+  void jsonOutlastsARestart() throws Exception {
+    NodeConfig config = TestNode.config(directory.resolve("own"));
     TimelineKey key = TimelineKey.of("agent", "a");
     Message json = message(CALL);
     try (TestNode own = TestNode.start(config, InstantSource.system());
         TidelineClient early = connect(own)) {
       own.createStore("agent", SequenceMode.SEQUENCE_MODE_DENSE);
-      assertThatThrownBy(() -> early.append(key, json))
-          .hasMessageContainingAll("FEATURE_NOT_ACTIVE", "a JSON value needs cluster version 0.4");
-      var _ = early.admin().finalizeUpgrade();
       assertThat(early.append(key, json).sequenceId()).isEqualTo(1);
     }
     try (TestNode own = TestNode.start(config, InstantSource.system());

@@ -1,7 +1,6 @@
 package io.tideline.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tideline.client.ChangeType;
 import io.tideline.client.Coverage;
@@ -28,11 +27,9 @@ import io.tideline.client.search.Query;
 import io.tideline.client.search.SearchSpec;
 import io.tideline.it.harness.Seed;
 import io.tideline.server.node.TestCluster;
-import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -202,19 +199,6 @@ class LoadTest {
     assertThat(result).isEqualTo(new LoadResult(1, 1, 1));
     assertThat(entries(timeline)).containsExactly(second, entry(3, LONG_AGO, TEXT));
     assertThat(client.cursors().list(timeline)).isEmpty();
-  }
-
-  @Test
-  void aClusterThatIsNotFinalizedRefuses(@TempDir Path own) throws Exception {
-    var config = TestNode.config(own).with("cluster.auto_finalize=false");
-    try (TestNode node = TestNode.start(config, InstantSource.system());
-        TidelineClient old = TidelineClient.connect(node.server().info().address().grpcAddress())) {
-      var _ = old.stores().create(spec("old", SequenceMode.DENSE).build());
-      TimelinePiece piece = TimelinePiece.of(Identifier.of("a")).withMetaDeleted();
-
-      assertThatThrownBy(() -> old.history().load("old-dense", List.of(piece)))
-          .hasMessageContaining("loading timelines needs cluster version 0.3");
-    }
   }
 
   private static Entry entry(long id, Instant time, Message message) {

@@ -31,7 +31,6 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -221,12 +220,11 @@ class MetaBatchesAndCursorsTest {
   }
 
   @Test
-  void theNewCallsWaitForFinalizeAndATailResumesAfterARestart(@TempDir Path data) throws Exception {
+  void aPolicyKeepsItsReceiptsAndATailResumesAfterARestart(@TempDir Path data) throws Exception {
     TimelineKey room = TimelineKey.of("chat", "room");
     List<Identifier> rooms = List.of(room.identifier());
     TestCertificates certificates = new TestCertificates(data.resolve("certs"));
-    try (TestCluster one =
-            TestCluster.startSecure(data, 1, certificates, "cluster.auto_finalize=false");
+    try (TestCluster one = TestCluster.startSecure(data, 1, certificates);
         TidelineClient own =
             TidelineClient.builder()
                 .addresses(one.grpcAddress(0))
@@ -236,20 +234,12 @@ class MetaBatchesAndCursorsTest {
       one.node(0).createStore("chat", SequenceMode.SEQUENCE_MODE_DENSE);
       var _ = own.append(room, MEMBER);
       var _ = own.cursors().commit(room, "ana", 1);
-      MetaBatch.Builder batch = MetaBatch.builder("chat").put(room.identifier(), MEMBER);
-      assertThat(own.meta().putAll(batch.build()).getFirst().orThrow()).isOne();
-      assertNotActive(() -> own.meta().putAll(batch.key("mine").build()));
-      assertNotActive(() -> own.cursors().set(room, "ana", 0));
-      assertNotActive(() -> own.cursors().tailAll("chat", rooms).next(PATIENCE));
       IssuerSettings receipts =
           IssuerSettings.builder()
               .policy(
                   Policy.of(List.of(PolicyRule.own("chat"), PolicyRule.own("notes")))
                       .withReceipts("chat"))
               .build();
-      assertNotActive(() -> own.access().createIssuer("app", receipts));
-
-      var _ = own.admin().finalizeUpgrade();
       List<PolicyRule> read = own.access().createIssuer("app", receipts).issuer().policy();
       IssuerSettings again = IssuerSettings.builder().policy(read).build();
       Policy kept = Policy.of(own.access().alterIssuer("app", again).issuer().policy());
@@ -274,12 +264,5 @@ class MetaBatchesAndCursorsTest {
         return moved;
       }
     }
-  }
-
-  private static void assertNotActive(ThrowingCallable call) {
-    assertThatThrownBy(call)
-        .isInstanceOfSatisfying(
-            TidelineException.class,
-            e -> assertThat(e.code()).isEqualTo(ErrorCode.FEATURE_NOT_ACTIVE));
   }
 }

@@ -4,13 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.tideline.client.AppendItem;
 import io.tideline.client.ClusterVersions;
-import io.tideline.client.EntryUpdate;
-import io.tideline.client.FanOut;
 import io.tideline.client.IdentifierType;
 import io.tideline.client.Message;
-import io.tideline.client.MetaUpdate;
 import io.tideline.client.StoreSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelineKey;
@@ -30,7 +26,6 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -41,7 +36,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -87,7 +81,7 @@ class MixedVersionsIT {
           .atMost(PATIENCE)
           .ignoreException(ConnectException.class)
           .until(() -> listens(ports.get(0).grpc()));
-      // The first start of a cluster waits for all founders.
+      // The founders see that one of them is older, so they do not finalize.
       FutureTask<TestNode> second = new FutureTask<>(() -> start(1));
       Thread.ofVirtual().start(second);
       start(2);
@@ -99,10 +93,8 @@ class MixedVersionsIT {
               () ->
                   assertThat(client.admin().versions().nodes())
                       .extracting(ClusterVersions.Node::supported)
-                      .containsExactly("0.2", "0.8", "0.8"));
-      assertThat(client.admin().versions().active()).isEqualTo("0.2");
-      // The old node lacks GetHealth. The command line, or the node that it asks, makes up for
-      // that.
+                      .containsExactly("0.7", "0.8", "0.8"));
+      assertThat(client.admin().versions().active()).isEqualTo("0.7");
       for (NodePorts asked : List.of(ports.get(0), ports.get(2))) {
         String command = "cluster health --endpoint 127.0.0.1:" + asked.grpc();
         await()
@@ -110,21 +102,17 @@ class MixedVersionsIT {
             .untilAsserted(
                 () ->
                     assertThat(InProcessCli.run(0, command))
-                        .contains("HEALTHY: 3 of 3", "waiting for node-1 (supports 0.2)"));
+                        .contains("HEALTHY: 3 of 3", "waiting for node-1 (supports 0.7)"));
       }
-      assertThat(InProcessCli.run(1, "job list --endpoint 127.0.0.1:" + ports.get(2).grpc()))
-          .contains("node-1 are missing: its version is too old");
       assertThatThrownBy(client.admin()::finalizeUpgrade)
-          .hasMessageContaining("node-1 supports only version 0.2");
+          .hasMessageContaining("node-1 supports only version 0.7");
 
       writeOverAThinLinkFromTheOldLeader(client, link);
-      assertThat(old.output()).doesNotContain("No user processor");
-      assertTheOldNodeRefusesNewWrites();
 
       old.terminate();
       var _ = old.awaitExit(PATIENCE);
       start(0);
-      assertThat(client.admin().versions().active()).isEqualTo("0.2");
+      assertThat(client.admin().versions().active()).isEqualTo("0.7");
       assertThat(client.admin().finalizeUpgrade()).isEqualTo("0.8");
       Path identity = data(0).resolve("IDENTITY");
       await()
@@ -136,36 +124,6 @@ class MixedVersionsIT {
       start(0);
       assertThat(client.admin().nodes()).hasSize(3);
       assertThat(nodes.get(0).scanned("chat", "a")).isEqualTo(1);
-    }
-  }
-
-  /** It knows neither an entry's own time nor JSON values, and must not write without them. */
-  private void assertTheOldNodeRefusesNewWrites() {
-    AppendItem history =
-        AppendItem.of(TIMELINE, Message.of("text", "old")).withAppendTime(Instant.ofEpochMilli(1));
-    Message json = Message.builder().putJson("call", "[null]").build();
-    FanOut fanOut =
-        FanOut.builder(history.message())
-            .inboxes("chat", List.of(TIMELINE.identifier()))
-            .appendTime(Instant.ofEpochMilli(1))
-            .build();
-    try (TidelineClient client = connect(0)) {
-      for (ThrowingCallable call :
-          List.<ThrowingCallable>of(
-              () -> client.append(history),
-              () ->
-                  client.update(
-                      TIMELINE, 1, EntryUpdate.builder().set("a", 1).increment("n", 1).build()),
-              () ->
-                  client
-                      .meta()
-                      .update(TIMELINE, MetaUpdate.builder().set("a", 1).createIfAbsent().build()),
-              () -> client.appendAll(List.of(history)).getFirst().orThrow(),
-              () -> client.fanOut(fanOut).orThrow(),
-              () -> client.append(TIMELINE, json),
-              () -> client.meta().put(TIMELINE, json))) {
-        assertThatThrownBy(call).hasMessageContainingAll("FEATURE_NOT_ACTIVE", "the node is older");
-      }
     }
   }
 
@@ -209,8 +167,8 @@ class MixedVersionsIT {
   }
 
   /**
-   * Release 0.2.0 asks the others once, and goes on without an answer after three seconds. A cold
-   * JVM on a busy machine can miss that deadline, so such a start is repeated.
+   * A founder asks the others once, and goes on without an answer after three seconds. A cold JVM
+   * on a busy machine can miss that deadline, so such a start is repeated.
    */
   private ChildProcess startEarlierFounderOnAnEmptyDisk() throws IOException {
     for (int start = 1; ; start++) {
@@ -271,7 +229,7 @@ class MixedVersionsIT {
         new JavaLaunch(
             here.java(),
             here.jvmOptions(),
-            PreviousRelease.V0_2.toolsJar().toString(),
+            PreviousRelease.newest().toolsJar().toString(),
             here.mainClass());
     List<String> arguments = new ArrayList<>(List.of("server", "--data", data.toString()));
     Stream.concat(

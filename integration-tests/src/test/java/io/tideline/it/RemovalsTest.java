@@ -8,7 +8,6 @@ import io.tideline.client.EntryUpdate;
 import io.tideline.client.ErrorCode;
 import io.tideline.client.Filter;
 import io.tideline.client.Message;
-import io.tideline.client.Removal;
 import io.tideline.client.ScanSpec;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
@@ -162,27 +161,6 @@ final class RemovalsTest {
           "store copy source --from %1$s --as copy --timeout 60s --endpoint %1$s"
               .formatted(cluster.grpcAddress(0)));
       assertThat(client.get(TimelineKey.of("copy", "room"), 1)).isEqualTo(client.get(room, 1));
-    }
-  }
-
-  @Test
-  void nothingIsGuessedBeforeFinalizeAndARetryOutlastsIt(@TempDir Path data) throws Exception {
-    TimelineKey room = TimelineKey.of("chat", "room");
-    EntryUpdate edit = EntryUpdate.builder().set("text", "dinner?").key("edit").build();
-    try (TestCluster old = TestCluster.start(data, 1, null, "cluster.auto_finalize=false");
-        TidelineClient own = connect(old)) {
-      var _ = own.append(room, TEXT);
-      var _ = own.append(room, TEXT);
-      assertThat(own.update(room, 1, edit).revision()).isOne();
-      Removal unknown = own.tryDelete(room, 2, false);
-      assertFails(ErrorCode.FEATURE_NOT_ACTIVE, unknown::changed);
-      assertFails(ErrorCode.FEATURE_NOT_ACTIVE, () -> own.tryRecall(room, 1, false, "text"));
-
-      var _ = own.admin().finalizeUpgrade();
-
-      assertThat(own.update(room, 1, edit).revision()).isOne();
-      assertThat(own.tryDelete(room, 2, false).changed()).isFalse();
-      assertThat(own.tryDelete(room, 1, false).changed()).isTrue();
     }
   }
 

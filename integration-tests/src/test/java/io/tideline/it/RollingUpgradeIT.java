@@ -30,11 +30,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
-/** A cluster of a release is upgraded node by node, and one node goes back on the way. */
+/**
+ * A cluster of the previous release is upgraded node by node, and one node goes back on the way.
+ */
 @Tag("long")
 final class RollingUpgradeIT {
 
@@ -54,19 +55,17 @@ final class RollingUpgradeIT {
     nodes.values().forEach(ChildProcess::close);
   }
 
-  @ParameterizedTest
-  @CsvSource({"V0_4, 0.4", "V0_5, 0.5", "V0_6, 0.6", "V0_7, 0.7"})
-  void oldAndNewNodesServeAtEveryStep(PreviousRelease from, String clusterVersion)
-      throws IOException {
+  @Test
+  void oldAndNewNodesServeAtEveryStep() throws IOException {
     JavaLaunch current =
         JavaLaunch.likeThisProcess(Main.class.getName(), "384m").withQuickCompiler();
-    String jar = from.toolsJar().toString();
+    String jar = PreviousRelease.newest().toolsJar().toString();
     JavaLaunch old = new JavaLaunch(current.java(), current.jvmOptions(), jar, current.mainClass());
     for (int node = 0; node < NODES; node++) {
       start(node, old);
     }
     nodes.values().forEach(node -> node.awaitOutput("ready: gRPC", TIMEOUT));
-    createStore(clusterVersion);
+    createStore();
     assertEachNodeServes();
 
     replace(0, current);
@@ -82,11 +81,11 @@ final class RollingUpgradeIT {
     }
   }
 
-  private void createStore(String clusterVersion) {
+  private void createStore() {
     try (TidelineClient client = connect(0)) {
       await()
           .atMost(TIMEOUT)
-          .until(() -> client.admin().versions().active().equals(clusterVersion));
+          .until(() -> client.admin().versions().active().equals(ClusterVersion.FLOOR.toString()));
       StoreSpec spec =
           StoreSpec.builder("chat")
               .identifierField("name", IdentifierType.STRING)
@@ -127,7 +126,7 @@ final class RollingUpgradeIT {
     }
   }
 
-  /** Both versions write to one index, and 0.4 gives documents no timeline's hash. */
+  /** Both versions write to one index. */
   private void assertFindsAllMessages(TidelineClient client) {
     var _ = client.append(TimelineKey.of("chat", "b"), Message.of("text", "message elsewhere"));
     SearchSpec search =

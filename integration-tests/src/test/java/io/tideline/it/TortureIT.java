@@ -17,8 +17,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Short tortures: real processes, every kind of fault, reads of every kind, every promise checked.
@@ -156,13 +154,6 @@ class TortureIT {
     Cli.Result run = upgrade(PreviousRelease.newest(), "kill,pause,split,merge,move", options);
     assertFinalized(run);
     assertDelivered(run);
-  }
-
-  @ParameterizedTest
-  @EnumSource(names = {"V0_2", "V0_4", "V0_5", "V0_6"})
-  @Tag("long")
-  void threeNodesOfAnOlderReleaseAreUpgradedBetweenFaults(PreviousRelease from) throws IOException {
-    assertFinalized(upgrade(from, "kill,pause,split,merge"));
   }
 
   private Cli.Result upgrade(PreviousRelease from, String faults, String... more)

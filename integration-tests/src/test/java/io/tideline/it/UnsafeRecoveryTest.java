@@ -311,9 +311,8 @@ class UnsafeRecoveryTest {
 
   @Test
   @Tag("long")
-  void aRecoveryThatIsKilledAtEachStepIsRepeatedAndFinalizes() throws Exception {
-    try (TestCluster cluster =
-        TestCluster.start(directory, 3, null, SHORT_ELECTIONS, "cluster.auto_finalize=false")) {
+  void aRecoveryThatIsKilledAtEachStepIsRepeated() throws Exception {
+    try (TestCluster cluster = TestCluster.start(directory, 3, null, SHORT_ELECTIONS)) {
       cluster.node(0).createStore("chat", copies(3), "m");
       append(cluster.node(0), "chat", "a");
       assertThat(scanned(cluster.node(0), "chat", "a")).isEqualTo(1);
@@ -334,7 +333,7 @@ class UnsafeRecoveryTest {
           });
       lose(cluster, 1, 2);
 
-      assertThat(killedAt(Failpoint.RECOVERY_LOGGED, cluster)).contains("The upgrade is finalized");
+      killedAt(Failpoint.RECOVERY_LOGGED, cluster);
       killedAt(Failpoint.RECOVERY_DECIDED, cluster);
       killedAt(Failpoint.RECOVERY_PARTITION_FORCED, cluster);
 
@@ -355,19 +354,16 @@ class UnsafeRecoveryTest {
         .contains(PREVIEW, CONFIRMATION);
   }
 
-  /** Runs the first node in a process, and recovers until that ends. Returns all that was said. */
-  private String killedAt(Failpoint step, TestCluster cluster) throws Exception {
-    StringBuilder said = new StringBuilder();
+  /** Runs the first node in a process, and recovers until that ends. */
+  private void killedAt(Failpoint step, TestCluster cluster) throws Exception {
     killedAt(
         step,
         cluster,
         () -> {
-          Told preview = recover(cluster, 0, "--lost", "n2,n3");
-          if (preview.exitCode() == ExitCode.USAGE) {
-            said.append(preview.text()).append(recover(cluster, 0, "--lost", "n2,n3", "--yes"));
+          if (recover(cluster, 0, "--lost", "n2,n3").exitCode() == ExitCode.USAGE) {
+            var _ = recover(cluster, 0, "--lost", "n2,n3", "--yes");
           }
         });
-    return said.toString();
   }
 
   /** Runs the first node in a process until that ends at a step, to which {@code cause} leads. */

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tideline.client.TidelineClient;
 import io.tideline.it.harness.ChildProcess;
 import io.tideline.it.harness.PreviousRelease;
+import io.tideline.it.harness.ReleasedCli;
 import io.tideline.tools.Main;
 import io.tideline.tools.node.JavaLaunch;
 import io.tideline.tools.node.LocalCluster;
 import io.tideline.tools.node.NodePorts;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,43 +35,46 @@ final class UpgradedNode {
     return "127.0.0.1:" + ports.getFirst().grpc();
   }
 
-  void runRelease(PreviousRelease release, Consumer<TidelineClient> application)
-      throws IOException {
+  /** Runs commands of the release's own command line. */
+  void runRelease(PreviousRelease release, String... commands) throws Exception {
     String jar = release.toolsJar().toString();
-    run(
-        "old",
-        new JavaLaunch(current.java(), current.jvmOptions(), jar, current.mainClass()),
-        true,
-        application);
+    try (ChildProcess node =
+        start(
+            "old",
+            new JavaLaunch(current.java(), current.jvmOptions(), jar, current.mainClass()))) {
+      node.awaitOutput("ready: gRPC", TIMEOUT);
+      for (String command : commands) {
+        var _ = ReleasedCli.run(release, command + " --timeout 2m --endpoint " + endpoint());
+      }
+      stop(node);
+    }
   }
 
-  /** The application decides when to finalize. */
   void runUpgraded(Consumer<TidelineClient> application) {
-    run("new", current, false, application);
+    try (ChildProcess node = start("new", current)) {
+      node.awaitOutput("ready: gRPC", TIMEOUT);
+      try (TidelineClient client = TidelineClient.builder().addresses(endpoint()).build()) {
+        application.accept(client);
+      }
+      stop(node);
+    }
   }
 
-  private void run(
-      String name, JavaLaunch program, boolean finalizes, Consumer<TidelineClient> application) {
+  private ChildProcess start(String name, JavaLaunch program) {
     List<String> arguments =
         new ArrayList<>(List.of("server", "--data", directory.resolve("data").toString()));
     List<String> settings =
         new ArrayList<>(LocalCluster.place(0, LocalCluster.Hosts.loopback(1), ports));
     settings.addAll(
         List.of(
-            "memory.off_heap_bytes=256MiB",
-            "log.segment_bytes=4MiB",
-            "disk.reserve_bytes=1MiB",
-            "cluster.auto_finalize=" + finalizes));
+            "memory.off_heap_bytes=256MiB", "log.segment_bytes=4MiB", "disk.reserve_bytes=1MiB"));
     settings.forEach(setting -> arguments.addAll(List.of("--set", setting)));
-    try (ChildProcess node =
-        ChildProcess.start(
-            name, program.command(arguments), Map.of(), directory.resolve(name + ".log"))) {
-      node.awaitOutput("ready: gRPC", TIMEOUT);
-      try (TidelineClient client = TidelineClient.builder().addresses(endpoint()).build()) {
-        application.accept(client);
-      }
-      node.terminate();
-      assertThat(node.awaitExit(TIMEOUT)).as(node.output()).isZero();
-    }
+    return ChildProcess.start(
+        name, program.command(arguments), Map.of(), directory.resolve(name + ".log"));
+  }
+
+  private static void stop(ChildProcess node) {
+    node.terminate();
+    assertThat(node.awaitExit(TIMEOUT)).as(node.output()).isZero();
   }
 }

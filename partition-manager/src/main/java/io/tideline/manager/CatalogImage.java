@@ -205,6 +205,15 @@ public final class CatalogImage {
     return ClusterVersion.of(nodes.getActiveVersion());
   }
 
+  /**
+   * Whether an unsafe recovery has given a node up, so that it can return only on an empty disk.
+   */
+  public boolean isFenced(String nodeId) {
+    return NodeList.find(nodes.getNodesList(), nodeId)
+        .filter(node -> node.getDataId().equals(RecoveryChanges.LOST_DISK))
+        .isPresent();
+  }
+
   /** The data id of the newest disk that a node has told of; empty if it has told of none. */
   public String diskOf(String nodeId) {
     return DiskChanges.dataId(nodes, nodeId);

@@ -25,6 +25,12 @@ public enum ClusterVersion {
   /** The newest that this program supports. */
   public static final ClusterVersion NEWEST = V0_8;
 
+  /**
+   * The oldest under which this program serves applications. Below it, a node opens its data and
+   * applies its log by the old rules, but serves only administration.
+   */
+  public static final ClusterVersion FLOOR = V0_7;
+
   private final int number;
   private final String text;
 
@@ -55,6 +61,10 @@ public enum ClusterVersion {
   /** Whether all that {@code other} allows is allowed by this one. */
   public boolean isAtLeast(ClusterVersion other) {
     return number >= other.number;
+  }
+
+  public boolean isBelowFloor() {
+    return !isAtLeast(FLOOR);
   }
 
   /** As operators see it, for example "0.3". */

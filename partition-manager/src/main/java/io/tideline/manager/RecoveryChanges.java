@@ -32,7 +32,7 @@ final class RecoveryChanges {
   private static final int SKIPPED = 100_000;
 
   /** In place of the data id of a lost disk. No data has it, so the catalog refuses that disk. */
-  private static final String LOST_DISK = "lost";
+  static final String LOST_DISK = "lost";
 
   private final CatalogEdit edit;
   private final UnsafeRecovery recovery;

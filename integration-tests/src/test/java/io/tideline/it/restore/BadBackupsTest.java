@@ -112,12 +112,12 @@ final class BadBackupsTest {
   }
 
   @Test
-  void aClusterThatIsNotFinalizedRefuses() throws Exception {
+  void aClusterOfAnEarlierVersionThanTheBackupRefuses() throws Exception {
     try (TestNode node = start(own.resolve("data"), "cluster.auto_finalize=false");
         TidelineClient client = connect(node)) {
       RestoreSpec spec = RestoreSpec.from(shared.resolve("plain").toString());
       assertThatThrownBy(() -> client.restores().restore(spec))
-          .hasMessageContainingAll("restore needs cluster version", "cluster finalize");
+          .hasMessageContainingAll("this backup needs cluster version 0.8", "cluster finalize");
     }
   }
 

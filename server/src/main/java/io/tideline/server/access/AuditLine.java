@@ -66,7 +66,6 @@ final class AuditLine {
   private int namesCharsMax = NAMES_CHARS_MAX;
   private long moreTimelines;
   private long moreUsers;
-  private boolean takesUsers = true;
   private long count;
   private ContentUse content = ContentUse.NONE;
 
@@ -99,12 +98,6 @@ final class AuditLine {
   /** Leaves timelines and users less room than usual. */
   synchronized AuditLine withNamesMax(int chars) {
     namesCharsMax = chars;
-    return this;
-  }
-
-  /** Tells whether it takes the users of a request. */
-  synchronized AuditLine withUsers(boolean takesUsers) {
-    this.takesUsers = takesUsers;
     return this;
   }
 
@@ -155,7 +148,7 @@ final class AuditLine {
 
   private void addUser(IdentifierValue value) {
     String user = text(value);
-    if (!takesUsers || users.contains(user)) {
+    if (users.contains(user)) {
       return;
     }
     if (users.size() < NAMES_MAX && takeRoom(List.of(user))) {

@@ -204,8 +204,7 @@ final class CheckedPermit implements Permit {
   }
 
   private AuditLine newLine(String store) {
-    AuditLine begun =
-        new AuditLine(caller.name(), address(), rule.name()).withUsers(door.auditsUsers());
+    AuditLine begun = new AuditLine(caller.name(), address(), rule.name());
     if (caller instanceof Caller.Bearer bearer) {
       begun.put("token_id", bearer.tokenId());
     } else if (caller instanceof Caller.SignedIn(Session session)) {

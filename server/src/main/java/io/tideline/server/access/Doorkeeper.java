@@ -8,7 +8,6 @@ import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.tideline.manager.AccessImage;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.AccessChange;
 import io.tideline.proto.internal.v1.AccountRecord;
 import io.tideline.proto.v1.AccessKeyInfo;
@@ -59,15 +58,13 @@ public final class Doorkeeper {
    * @param used has the catalog note the use of a token or an access key; returns at once
    * @param auditsAll whether the store of a name has the calls of all callers audited
    * @param masterKey as this node has it at the moment
-   * @param version the active one
    */
   public record Cluster(
       String id,
       Supplier<AccessImage> accounts,
       Consumer<AccessChange> used,
       Predicate<String> auditsAll,
-      Supplier<Optional<MasterKey>> masterKey,
-      Supplier<ClusterVersion> version) {}
+      Supplier<Optional<MasterKey>> masterKey) {}
 
   private final AccessMode configured;
   private final Cluster cluster;
@@ -117,13 +114,7 @@ public final class Doorkeeper {
   public static Doorkeeper open() {
     return new Doorkeeper(
         ACCESS_MODE_OPEN,
-        new Cluster(
-            "",
-            () -> AccessImage.EMPTY,
-            use -> {},
-            store -> false,
-            Optional::empty,
-            () -> ClusterVersion.NEWEST),
+        new Cluster("", () -> AccessImage.EMPTY, use -> {}, store -> false, Optional::empty),
         InstantSource.system(),
         () -> 0,
         null,
@@ -327,11 +318,6 @@ public final class Doorkeeper {
 
   boolean auditsAll(String store) {
     return cluster.auditsAll().test(store);
-  }
-
-  /** Not while this node may go back to a release whose erasures would leave them in the log. */
-  boolean auditsUsers() {
-    return cluster.version().get().isAtLeast(ClusterVersion.V0_7);
   }
 
   @Nullable AuditLog auditOrNull() {

@@ -186,6 +186,17 @@ public final class MethodRule {
     return isMultiplexed;
   }
 
+  /**
+   * Whether a node serves it below the floor of cluster versions. Those are the calls between
+   * nodes, the calls that only describe, and those that replace or remove a lost member. For the
+   * latter, a store may need fewer replicas. A home is nothing that older members could apply.
+   */
+  public boolean isAdministration() {
+    return UNAUDITED.contains(need)
+        || (name.startsWith("AdminService/") && !name.equals("AdminService/SetHome"))
+        || name.equals("StoreService/AlterStore");
+  }
+
   /** Whether a node's traffic counts its calls. */
   public boolean countsAsTraffic() {
     return countsAsTraffic;

@@ -281,8 +281,7 @@ public final class UserPermit implements Permit {
   private synchronized void audit(String store) {
     Message request = unaudited;
     if (request != null) {
-      AuditLine line =
-          new AuditLine(user.name(), address, method.name()).withUsers(door.auditsUsers());
+      AuditLine line = new AuditLine(user.name(), address, method.name());
       line.addStore(store);
       int chars =
           line.withNamesMax(AUDITED_CHARS_MAX).withRequest(method.audit(), request).namesChars();

@@ -1,10 +1,8 @@
 package io.tideline.server.catalog;
 
 import io.tideline.manager.CatalogImage;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.BackupMade;
-import io.tideline.proto.internal.v1.CatalogChange;
 import io.tideline.proto.internal.v1.StoreState;
 import java.util.List;
 import java.util.Set;
@@ -14,13 +12,6 @@ import java.util.function.Predicate;
 public final class LastBackup {
 
   private LastBackup() {}
-
-  /** The change that records a backup, as far as the active cluster version allows. */
-  public static CatalogChange.Builder change(CatalogImage image, BackupMade backup) {
-    return image.activeVersion().isAtLeast(ClusterVersion.V0_5)
-        ? CatalogChange.newBuilder().setBackupMade(backup)
-        : CatalogChange.newBuilder().setBackupMadeMs(backup.getTimeMs());
-  }
 
   /** The names of the live stores that it lacks, in order; none if there is no backup. */
   public static List<String> missingStores(CatalogImage image) {

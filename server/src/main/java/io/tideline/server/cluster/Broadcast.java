@@ -153,7 +153,7 @@ public final class Broadcast<T> {
   }
 
   /** What the error of a call says about the node that was called. */
-  public static <T> Failed<T> failure(Member node, Throwable error) {
+  static <T> Failed<T> failure(Member node, Throwable error) {
     return failure(node, Status.fromThrowable(error));
   }
 

@@ -1,8 +1,5 @@
 package io.tideline.server.cluster;
 
-import io.tideline.manager.CatalogImage;
-import io.tideline.manager.ClusterVersion;
-
 /** Stretches the periodic calls between one node and all others as the cluster grows. */
 public final class CallPeriod {
 
@@ -14,13 +11,11 @@ public final class CallPeriod {
   private CallPeriod() {}
 
   /** How many usual periods, mostly seconds, lie between two such calls. */
-  public static int factor(Members members, CatalogImage image) {
-    return factor(members.all().size(), image.activeVersion());
+  public static int factor(Members members) {
+    return factor(members.all().size());
   }
 
-  static int factor(int nodes, ClusterVersion version) {
-    return version.isAtLeast(ClusterVersion.V0_5)
-        ? Math.clamp(Math.ceilDiv(nodes, NODES_PER_STEP), 1, FACTOR_MAX)
-        : 1;
+  static int factor(int nodes) {
+    return Math.clamp(Math.ceilDiv(nodes, NODES_PER_STEP), 1, FACTOR_MAX);
   }
 }

@@ -4,8 +4,6 @@ import io.tideline.proto.v1.AdminServiceGrpc;
 import io.tideline.proto.v1.CompactStoreRequest;
 import io.tideline.proto.v1.GetHealthRequest;
 import io.tideline.proto.v1.GetHealthResponse;
-import io.tideline.proto.v1.GetNodeStatusRequest;
-import io.tideline.proto.v1.GetNodeStatusResponse;
 import io.tideline.proto.v1.GetTrafficRequest;
 import io.tideline.proto.v1.GetUsageRequest;
 import io.tideline.proto.v1.GetUsageResponse;
@@ -76,12 +74,6 @@ public final class PeerAdmin {
         reply -> reply.getNodes(0));
   }
 
-  public CompletableFuture<GetNodeStatusResponse> status(Member member) {
-    return Answers.of(
-        stub(member, LIST_MILLIS).getNodeStatus(GetNodeStatusRequest.getDefaultInstance()),
-        reply -> reply);
-  }
-
   /** What a node reports of itself and its replicas, without a verdict. */
   public CompletableFuture<GetHealthResponse> health(Member member) {
     return Answers.of(
@@ -103,7 +95,7 @@ public final class PeerAdmin {
     return replicas(member, ListPartitionsRequest.newBuilder().setStore(store).build());
   }
 
-  /** Those of them that a request asks for. An older node ignores its partition_ids. */
+  /** Those of them that a request asks for. */
   public CompletableFuture<List<PartitionStatus>> replicas(
       Member member, ListPartitionsRequest request) {
     return Answers.of(

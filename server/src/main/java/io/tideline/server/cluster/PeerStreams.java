@@ -25,16 +25,13 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Makes the frequent calls to other nodes: on a {@link PeerStream} where one is open, and as plain
- * calls otherwise. So a node that starts, stops or has an older release needs no special case.
+ * calls otherwise. So a node that starts or stops needs no special case.
  *
  * <p>Threading: safe for many threads.
  */
 final class PeerStreams {
   /** After a stream that has broken, or was refused. */
   private static final long PAUSE_MILLIS = 1_000;
-
-  /** After a node has said that it has no streams. */
-  private static final long UNFIT_PAUSE_MILLIS = 30_000;
 
   private static final MethodDescriptor.Marshaller<ByteString> REQUESTS =
       new MethodDescriptor.Marshaller<>() {
@@ -119,12 +116,7 @@ final class PeerStreams {
   }
 
   private void forgetLater(ManagedChannel channel, Status why) {
-    long millis =
-        switch (why.getCode()) {
-          case OK -> 0;
-          case UNIMPLEMENTED -> UNFIT_PAUSE_MILLIS;
-          default -> PAUSE_MILLIS;
-        };
+    long millis = why.isOk() ? 0 : PAUSE_MILLIS;
     PeerStream.later(millis, () -> streams.remove(channel));
   }
 

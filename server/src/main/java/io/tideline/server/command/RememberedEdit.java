@@ -47,14 +47,9 @@ public record RememberedEdit(
     @Nullable RememberedUpdate under(int mark) throws IOException;
   }
 
-  /**
-   * The edit that makes a {@link Command.ReplaceEntry} with this request id a conflict, if any.
-   *
-   * @param hasFingerprint whether that command has a request fingerprint
-   */
+  /** The edit that makes a {@link Command.ReplaceEntry} with this request id a conflict, if any. */
   public static Optional<RememberedEdit> find(
-      ReadView view, byte[] timeline, long sequenceId, byte[] requestId, boolean hasFingerprint)
-      throws IOException {
+      ReadView view, byte[] timeline, long sequenceId, byte[] requestId) throws IOException {
     if (requestId.length == 0) {
       return Optional.empty();
     }
@@ -67,7 +62,7 @@ public record RememberedEdit(
               edit.sequenceId(), (int) edit.fingerprint(), Effect.UNKNOWN, OptionalLong.empty()));
     }
     RememberedUpdate edit = first(view, timeline, sequenceId, requestId, Kind.REPLACEMENT);
-    return edit != null && conflicts(edit, hasFingerprint)
+    return edit != null
         ? Optional.of(
             new RememberedEdit(
                 edit.getChangeSequenceId(),

@@ -52,6 +52,13 @@ public interface StateMachine {
   }
 
   /**
+   * Whether it applies commands by the rules of a version that serves no applications. Any thread.
+   */
+  default boolean isBelowFloor() {
+    return false;
+  }
+
+  /**
    * Whether log entries may have a {@link CommandBatch#seed}, which 0.2 cannot read. Any thread.
    */
   default boolean takesSeeds() {

@@ -152,6 +152,12 @@ public final class TimelineStateMachine implements StateMachine {
   }
 
   @Override
+  public boolean isBelowFloor() {
+    PartitionState present = state;
+    return present != null && present.options().version().isBelowFloor();
+  }
+
+  @Override
   public SealRecord seal() {
     return seal;
   }

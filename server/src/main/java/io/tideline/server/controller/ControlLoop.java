@@ -128,7 +128,7 @@ public final class ControlLoop {
     if (threads.isStopped()) {
       return;
     }
-    var _ = controller.finalizeIfDue();
+    controller.raiseVersionIfDue();
     workflows.heat().look(image, awake);
     threads.start(() -> splitIfDue(awake));
     threads.start(() -> workflows.reports().look(image, awake));

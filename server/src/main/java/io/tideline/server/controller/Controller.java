@@ -28,7 +28,6 @@ import io.tideline.proto.v1.PlannedMove;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.CatalogLog;
 import io.tideline.server.catalog.Changed;
-import io.tideline.server.catalog.LastBackup;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.heat.HeatRecorder;
 import io.tideline.server.partition.DiskMoves;
@@ -230,20 +229,24 @@ public final class Controller {
   }
 
   /**
-   * From now on, has the newest version activated by itself on a single node and in a new cluster.
-   * Completes after the first attempt.
-   *
-   * @param isFounder whether this node has begun with an empty directory, and has joined nobody
+   * Lets a single node and a new cluster rise to the newest version. Before {@link #raiseVersion}.
    */
-  public CompletableFuture<?> autoFinalize(boolean isFounder) {
-    versions.automate(isFounder);
-    return finalizeIfDue();
+  public void autoFinalize() {
+    versions.autoFinalize();
   }
 
-  CompletableFuture<?> finalizeIfDue() {
-    return versions.takeTurn()
-        ? threads.submitInOrder(versions::look)
-        : CompletableFuture.completedFuture(false);
+  /**
+   * Raises the version as far as that needs no operator. Called as the node starts, so that the
+   * first callers of a new cluster find it done.
+   */
+  public CompletableFuture<?> raiseVersion() {
+    return threads.submitInOrder(versions::look);
+  }
+
+  void raiseVersionIfDue() {
+    if (versions.takeTurn()) {
+      var _ = raiseVersion();
+    }
   }
 
   /** Begins, advances or ends erasures. Completes when this node's image shows it. */
@@ -253,7 +256,7 @@ public final class Controller {
 
   /** Tells all nodes of a backup that was made. May be repeated. */
   public CompletableFuture<WriteOutcome<Changed>> noteBackup(BackupMade backup) {
-    return change(LastBackup.change(catalog.image(), backup));
+    return change(CatalogChange.newBuilder().setBackupMade(backup));
   }
 
   /** Has all devices of a store look for conversations that were restored in place. */

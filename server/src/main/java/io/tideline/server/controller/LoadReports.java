@@ -110,7 +110,7 @@ final class LoadReports implements LoadReceiver {
       sweep(image);
     }
     if (leader.get().nodeId().equals(toldTo)
-        && own.skip(costs, CallPeriod.factor(peers.members(), image))) {
+        && own.skip(costs, CallPeriod.factor(peers.members()))) {
       telling.set(false);
       return;
     }

@@ -119,7 +119,7 @@ final class MoveScheduler {
         balancer = present;
         leadsSinceMillis = now;
       }
-      Plan plan = present.look(image, load, all, serving(image, alive, now), now);
+      Plan plan = present.look(image, load, all, serving(alive, now), now);
       last = plan;
       lost = present.lost();
       carryOut(plan);
@@ -132,9 +132,8 @@ final class MoveScheduler {
    * Those that do more than run: a node that hangs while it starts has no working copies, though
    * its groups answer.
    */
-  private Collection<String> serving(CatalogImage image, Collection<String> alive, long now) {
-    long silenceMillis =
-        ClusterLoad.REPORT_MILLIS_MAX + (CallPeriod.factor(members, image) - 1) * 1_000L;
+  private Collection<String> serving(Collection<String> alive, long now) {
+    long silenceMillis = ClusterLoad.REPORT_MILLIS_MAX + (CallPeriod.factor(members) - 1) * 1_000L;
     return now - leadsSinceMillis < silenceMillis
         ? alive // They have had no time to report.
         : alive.stream().filter(node -> load.hasHeard(node, now - silenceMillis)).toList();

@@ -1,5 +1,6 @@
 package io.tideline.server.controller;
 
+import static io.tideline.manager.ClusterVersion.FLOOR;
 import static io.tideline.manager.ClusterVersion.NEWEST;
 
 import io.tideline.manager.CatalogImage;
@@ -23,20 +24,31 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
+import java.util.SortedMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Activates the newest cluster version once every node has said that it supports it.
+ * Raises the cluster version once the members have said that they support it.
  *
- * <p>An operator asks for that. It happens by itself on a single node, and in a new cluster whose
- * founders all support the version: neither has other nodes to wait for.
+ * <p>An operator asks for the newest version. Without one, the version rises in three cases:
+ *
+ * <ul>
+ *   <li>A cluster below the floor rises to it once every member runs this release. Until then, each
+ *       can go back.
+ *   <li>A new cluster does not wait for founders that are silent, because they have no data.
+ *   <li>With {@link #autoFinalize}, a single node and a new cluster rise to the newest version.
+ * </ul>
  *
  * <p>Threading: {@link #activate} and {@link #look} run among the changes of stores, one after the
  * other, and block; the other methods are for any thread.
  */
 final class VersionActivation {
+
+  /** In place of the version of a member that does not answer: it may run any program. */
+  private static final int SILENT = -1;
 
   private static final Logger LOG = LoggerFactory.getLogger(VersionActivation.class);
 
@@ -47,10 +59,7 @@ final class VersionActivation {
   private final CatalogFollower follower;
   private final OptionsDelivery options;
   private final AtomicBoolean isLooking = new AtomicBoolean();
-  private volatile boolean isAutomatic;
-
-  /** Whether this process has founded the cluster, and has met no founder of an older program. */
-  private volatile boolean isFounding;
+  private volatile boolean finalizes;
 
   VersionActivation(
       CatalogLog log,
@@ -68,27 +77,27 @@ final class VersionActivation {
   }
 
   /** As {@link Controller#autoFinalize}. */
-  void automate(boolean isFounder) {
-    isFounding = isFounder && log.stored().nextStoreId() == CatalogImage.EMPTY.nextStoreId();
-    isAutomatic = true;
+  void autoFinalize() {
+    finalizes = true;
   }
 
   /** Whether {@link #look} has something to do. If so, the caller must have it run. */
   boolean takeTurn() {
-    return isAutomatic
-        && (isFounding || members.isAlone())
-        && log.stored().activeVersion() != NEWEST
-        && isLooking.compareAndSet(false, true);
+    return log.leads() && isDue() && isLooking.compareAndSet(false, true);
   }
 
-  /** One attempt to activate the version without being asked. */
+  private boolean isDue() {
+    ClusterVersion active = log.stored().activeVersion();
+    return active.isBelowFloor() || (active != NEWEST && finalizes && members.isAlone());
+  }
+
+  /** One attempt to raise the version without being asked. */
   WriteOutcome<Changed> look() throws InterruptedException {
     try {
-      Map<String, OptionalInt> supported = peers.ask();
-      if (supported.values().stream().anyMatch(VersionActivation::isOlder)) {
-        isFounding = false;
+      if (!isDue()) {
+        return unchanged();
       }
-      WriteOutcome<Changed> outcome = record(supported);
+      WriteOutcome<Changed> outcome = raise(peers.ask());
       if (members.isAlone()) {
         // In a cluster, each node follows the catalog by itself.
         follower.open(liveStores(), partitions::openUnlessFailed);
@@ -101,12 +110,31 @@ final class VersionActivation {
     }
   }
 
+  private WriteOutcome<Changed> raise(SortedMap<String, OptionalInt> supported)
+      throws InterruptedException {
+    CatalogImage image = log.stored();
+    boolean isNew =
+        image.activeVersion() == CatalogImage.EMPTY.activeVersion()
+            && image.nextStoreId() == CatalogImage.EMPTY.nextStoreId();
+    int oldest =
+        supported.entrySet().stream()
+            .mapToInt(
+                told ->
+                    told.getValue()
+                        .orElse(isNew || image.isFenced(told.getKey()) ? NEWEST.number() : SILENT))
+            .min()
+            .orElse(NEWEST.number());
+    if (oldest < (isNew ? FLOOR : NEWEST).number()) {
+      return unchanged();
+    }
+    boolean isFinal = finalizes && oldest >= NEWEST.number() && (isNew || members.isAlone());
+    return record(isFinal ? NEWEST : FLOOR, supported.keySet());
+  }
+
   /** As {@link Controller#finalizeVersion}. */
   WriteOutcome<Changed> activate() throws InterruptedException {
     WriteOutcome<Changed> outcome =
-        log.stored().activeVersion() == NEWEST
-            ? answer(CatalogOutcome.newBuilder().setNodes(log.stored().nodes()))
-            : record(peers.ask());
+        log.stored().activeVersion() == NEWEST ? unchanged() : recordNewest(peers.ask());
     if (outcome instanceof WriteOutcome.Applied<Changed> applied
         && applied.result().outcome().hasNodes()) {
       try {
@@ -122,7 +150,7 @@ final class VersionActivation {
     return outcome;
   }
 
-  private WriteOutcome<Changed> record(Map<String, OptionalInt> supported)
+  private WriteOutcome<Changed> recordNewest(Map<String, OptionalInt> supported)
       throws InterruptedException {
     List<String> obstacles = obstacles(supported);
     if (!obstacles.isEmpty()) {
@@ -133,16 +161,24 @@ final class VersionActivation {
                       .setField("nodes")
                       .setProblem(String.join("; ", obstacles))));
     }
+    return record(NEWEST, supported.keySet());
+  }
+
+  /**
+   * @param others the other members; the catalog refuses the change if it has more by then
+   */
+  private WriteOutcome<Changed> record(ClusterVersion version, Set<String> others)
+      throws InterruptedException {
     WriteOutcome<Changed> outcome =
-        log.change(
+        log.changeOnceLed(
             CatalogChange.newBuilder()
                 .setActivateVersion(
                     ActivateVersion.newBuilder()
-                        .setVersion(NEWEST.number())
+                        .setVersion(version.number())
                         .addNodes(members.self().nodeId())
-                        .addAllNodes(supported.keySet())));
-    if (log.stored().activeVersion() == NEWEST) {
-      LOG.info("cluster version {} is active", NEWEST);
+                        .addAllNodes(others)));
+    if (log.stored().activeVersion() == version) {
+      LOG.info("cluster version {} is active", version);
     }
     return outcome;
   }
@@ -153,7 +189,7 @@ final class VersionActivation {
         (nodeId, version) -> {
           if (version.isEmpty()) {
             obstacles.add(nodeId + " does not answer: start it, or remove it from the cluster");
-          } else if (isOlder(version)) {
+          } else if (version.getAsInt() < NEWEST.number()) {
             obstacles.add(
                 "%s supports only version %s: upgrade it"
                     .formatted(nodeId, ClusterVersion.of(version.getAsInt())));
@@ -162,22 +198,23 @@ final class VersionActivation {
     return obstacles;
   }
 
-  private static boolean isOlder(OptionalInt version) {
-    return version.isPresent() && version.getAsInt() < NEWEST.number();
-  }
-
   private List<StoreDescriptor> liveStores() {
     return log.stored().stores().stream().filter(s -> s.state() == StoreState.LIVE).toList();
+  }
+
+  private WriteOutcome<Changed> unchanged() {
+    return answer(CatalogOutcome.newBuilder().setNodes(log.stored().nodes()));
   }
 
   private static WriteOutcome<Changed> answer(CatalogOutcome.Builder outcome) {
     return new WriteOutcome.Applied<>(new Changed(outcome.build(), Optional.empty()), 0);
   }
 
-  private static WriteOutcome<Changed> incomplete(IOException cause) {
-    LOG.warn("not all partitions use cluster version {} yet", NEWEST, cause);
+  private WriteOutcome<Changed> incomplete(IOException cause) {
+    ClusterVersion active = log.stored().activeVersion();
+    LOG.warn("not all partitions use cluster version {} yet", active, cause);
     return new WriteOutcome.Unknown<>(
         "version %s is active, but some partitions will use it only when they take writes again: %s"
-            .formatted(NEWEST, cause.getMessage()));
+            .formatted(active, cause.getMessage()));
   }
 }

@@ -63,6 +63,10 @@
  * <p>A node that has applied the change raises the number in its {@code IDENTITY} file, so an older
  * program refuses the directory. Members dismiss a node that starts or joins with an older program.
  *
+ * <p>Below {@code ClusterVersion.FLOOR} the version rises without an operator, as {@code
+ * VersionActivation} says. Until then nodes serve only administration. Delivery, repairs, erasures
+ * and backups wait too.
+ *
  * <h2>What splits and merges keep</h2>
  *
  * <p>Each part keeps all receipts of idempotency keys until the dedup window has passed, so a split

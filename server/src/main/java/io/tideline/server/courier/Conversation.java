@@ -142,11 +142,6 @@ final class Conversation {
    */
   List<DeliveryWrite> notices(List<NamedMember> members, boolean areForCursors, Step step)
       throws IOException {
-    if (!source.route.hasNotices()
-        && due.state().getNoticeVersion() == 0
-        && due.goal().noticeVersion() == 0) {
-      return List.of();
-    }
     return writes.notices(
         step.view(source),
         erased.isEmpty() ? members : members.stream().filter(it -> !erased.contains(it)).toList(),

@@ -217,7 +217,7 @@ final class Dispatcher implements ChangeListener {
     stores.forEach(store -> byName.put(store.name(), store));
     Map<Long, Route> found = new HashMap<>();
     for (StoreDescriptor store : stores) {
-      if (store.options().hasDelivery()) {
+      if (store.options().hasDelivery() && !store.clusterVersion().isBelowFloor()) {
         Route route = Route.of(store, byName);
         Route known = routes.get(store.storeId());
         found.put(store.storeId(), known != null && known.isLike(route) ? known : route);
@@ -257,7 +257,7 @@ final class Dispatcher implements ChangeListener {
   private void tickRelays(Step step) {
     Set<Long> led = new HashSet<>();
     for (Route route : routes.values()) {
-      if (!route.isOpen() || !route.hasNotices()) {
+      if (!route.isOpen()) {
         continue;
       }
       for (PartitionDescriptor partition : route.membershipStore().partitions()) {

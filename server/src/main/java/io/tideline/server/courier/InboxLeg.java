@@ -167,8 +167,7 @@ final class InboxLeg extends Leg {
     if (!stretch.withdrawn().isEmpty()) {
       members = members(Math.min(position, stretch.withdrawn().firstKey() - 1), step);
       withdrawal = new ArrayList<>();
-      for (CopyWithdrawal.Builder search :
-          stretch.searches(conversation.source.route.hasNotices())) {
+      for (CopyWithdrawal.Builder search : stretch.searches()) {
         List<Long> ids = search.getSequenceIdsList();
         withdrawal.addAll(
             conversation.writes.withdrawal(
@@ -197,8 +196,7 @@ final class InboxLeg extends Leg {
       receivers += MemberIds.lastId(member.getState()) > position ? 1 : 0;
     }
     if (members.size() - receivers + 1 >= SmallLimit.FORMER_MEMBERS.or(FORMER_MEMBERS_MIN)
-        && !due.state().hasActive()
-        && conversation.source.route.hasNotices()) {
+        && !due.state().hasActive()) {
       conversation.source.settlements.indexMembers(conversation.name);
     }
     return new Stretch.Limits(

@@ -62,16 +62,6 @@ record Route(
     return inboxes != null && memberships != null;
   }
 
-  /** Whether the cluster has the commands and fields of version 0.6. */
-  boolean hasNotices() {
-    return store.facts().getClusterVersion() >= ClusterVersion.V0_6.number();
-  }
-
-  /** Whether its notices may have previews, as from version 0.7. */
-  boolean hasPreviews() {
-    return store.facts().getClusterVersion() >= ClusterVersion.V0_7.number();
-  }
-
   /** Whether hints show messages before their copies, as from version 0.8. */
   boolean hasHints() {
     return store.facts().getClusterVersion() >= ClusterVersion.V0_8.number();
@@ -89,11 +79,6 @@ record Route(
     return Math.min(
         WAITING_WRITES_MAX,
         options.getDelivery().getBacklogEntriesMax() / BACKLOG_PER_WAITING_WRITE);
-  }
-
-  /** Whether the walk has to watch a conversation's TTL, because no record has its next expiry. */
-  boolean polls(Due due) {
-    return due.state().getTtlMs() > 0 && !hasNotices();
   }
 
   /**
@@ -140,8 +125,6 @@ record Route(
   /** Whether work that was planned for this route holds for the other. */
   boolean isLike(Route other) {
     return store.options().equals(other.store.options())
-        && hasNotices() == other.hasNotices()
-        && hasPreviews() == other.hasPreviews()
         && hasHints() == other.hasHints()
         && isLike(inboxes, other.inboxes)
         && isLike(memberships, other.memberships);

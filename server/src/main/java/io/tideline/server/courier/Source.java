@@ -172,9 +172,6 @@ final class Source {
   }
 
   void advance(Conversation conversation, Due due, Step step) throws IOException {
-    if (route.polls(due)) {
-      walk.keepPace();
-    }
     settlements.goOn(conversation.name, due.state());
     if (conversation.advanceTo(due, step)) {
       step.changed(conversation);

@@ -159,12 +159,8 @@ record Stretch(long after, long through, List<Row> rows, NavigableMap<Long, Sent
             Due.timeAfter(view, conversation, change.target).orElse(change.timeMillis)));
   }
 
-  /**
-   * The searches for the withdrawn copies, without their inboxes.
-   *
-   * @param areBounded whether they may end by time
-   */
-  List<CopyWithdrawal.Builder> searches(boolean areBounded) {
+  /** The searches for the withdrawn copies, without their inboxes. */
+  List<CopyWithdrawal.Builder> searches() {
     List<CopyWithdrawal.Builder> searches = new ArrayList<>();
     withdrawn.forEach(
         (id, sent) -> {
@@ -172,12 +168,10 @@ record Stretch(long after, long through, List<Row> rows, NavigableMap<Long, Sent
             return;
           }
           if (searches.isEmpty()
-              || (areBounded
-                  && sent.fromMillis - searches.getLast().getToTimeMs()
-                      > SEARCHED_GAP_MILLIS_MAX)) {
+              || sent.fromMillis - searches.getLast().getToTimeMs() > SEARCHED_GAP_MILLIS_MAX) {
             searches.add(CopyWithdrawal.newBuilder().setFromTimeMs(sent.fromMillis));
           }
-          searches.getLast().addSequenceIds(id).setToTimeMs(areBounded ? sent.toMillis : 0);
+          searches.getLast().addSequenceIds(id).setToTimeMs(sent.toMillis);
         });
     return searches;
   }

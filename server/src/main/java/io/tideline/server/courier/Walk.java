@@ -5,7 +5,6 @@ import io.tideline.lsm.ReadView;
 import io.tideline.proto.v1.PartitionBacklog;
 import java.io.IOException;
 import java.util.Objects;
-import java.util.OptionalLong;
 
 /**
  * Goes round a partition's table DUE while that has work. It finds the work and the expiries that
@@ -38,7 +37,7 @@ final class Walk {
   /** Whether it waits for room in memory. */
   private boolean isStalled;
 
-  /** Whether a TTL or trouble was met since the last round ended. */
+  /** Whether trouble was met since the last round ended. */
   private boolean isNeeded;
 
   /** News may put off the next round until then. */
@@ -155,27 +154,17 @@ final class Walk {
   /** False if the conversation needs room in memory, and there is none. */
   private boolean visit(ByteString name, Step step) throws IOException {
     Conversation resident = source.resident(name);
-    if (resident != null
-        && !source.route.polls(resident.due())
-        && source.settlements.willSettle(name)) {
+    if (resident != null && source.settlements.willSettle(name)) {
       counted.add(resident.due(), resident.status(), step.nowMillis);
       return true;
     }
     ReadView view = step.view(source);
     byte[] key = name.toByteArray();
     Due due = Objects.requireNonNull(Due.read(view, key));
-    long ttl = source.route.polls(due) ? due.state().getTtlMs() : 0;
-    isNeeded |= ttl > 0;
-    OptionalLong oldest = ttl > 0 ? Due.timeAfter(view, key, 0) : OptionalLong.empty();
-    if (oldest.isPresent() && oldest.getAsLong() < step.expiredBefore(ttl)) {
-      source.settlements.expire(name);
-    }
     source.settlements.goOn(name, due.state()); // A new leader or a failed write has lost the part.
     boolean waitsForWindow = !searches && source.news.has(source, name);
     if (!due.hasWork()) {
-      if (oldest.isEmpty()) {
-        source.settlements.settle(name, due.goal(), false);
-      }
+      source.settlements.settle(name, due.goal(), false);
     } else if (resident != null) {
       counted.add(due, resident.status(), step.nowMillis);
       if (!waitsForWindow) {

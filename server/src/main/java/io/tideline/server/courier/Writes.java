@@ -49,7 +49,7 @@ record Writes(Route route, ByteString conversation) {
   /** An item without content. */
   InboxItem item(Origin.Builder origin) {
     return item(origin, route.rows().withoutContent(origin.build()))
-        .setOnlyChanges(route.hasNotices() && origin.getKind() == OriginKind.ORIGIN_KIND_CHANGES)
+        .setOnlyChanges(origin.getKind() == OriginKind.ORIGIN_KIND_CHANGES)
         .build();
   }
 
@@ -58,8 +58,7 @@ record Writes(Route route, ByteString conversation) {
     return item(
             origin,
             route.rows().ofMessage(stored, origin.setKind(OriginKind.ORIGIN_KIND_COPY).build()))
-        .setSender(
-            route.hasNotices() ? InboxRows.senderOf(stored, route.senderField()) : ByteString.EMPTY)
+        .setSender(InboxRows.senderOf(stored, route.senderField()))
         .build();
   }
 
@@ -124,9 +123,7 @@ record Writes(Route route, ByteString conversation) {
             MessageRows::scan,
             conversation.toByteArray(),
             route.senderField(),
-            route.hasPreviews()
-                ? OptionalLong.of(IdFloor.read(view).epoch(0))
-                : OptionalLong.empty(),
+            OptionalLong.of(IdFloor.read(view).epoch(0)),
             route.hasHints());
     List<DeliveryWrite> commands = new ArrayList<>();
     for (List<NamedMember> some :

@@ -161,7 +161,7 @@ public final class Eraser implements AutoCloseable {
   private void poll() {
     List<Long> storeIds = storeIds();
     files.retain(storeIds);
-    if (leadsCatalog.getAsBoolean()) {
+    if (leadsCatalog.getAsBoolean() && !catalog.image().activeVersion().isBelowFloor()) {
       storeIds.forEach(this::workOn);
     }
   }

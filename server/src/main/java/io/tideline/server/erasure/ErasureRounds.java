@@ -308,11 +308,7 @@ public final class ErasureRounds {
         others.failures().stream()
             .anyMatch(failed -> failed.status().getCode() == Status.Code.DEADLINE_EXCEEDED);
     for (Broadcast.Failed<?> failed : others.failures()) {
-      String node = failed.node().nodeId();
-      obstacles.add(
-          failed instanceof Broadcast.TooOld
-              ? node + ": " + failed.why()
-              : node + " is away; it erases before it serves again");
+      obstacles.add(failed.node().nodeId() + " is away; it erases before it serves again");
     }
     answers.forEach(
         (node, answer) -> {

@@ -1,7 +1,6 @@
 package io.tideline.server.erasure;
 
 import io.tideline.manager.CatalogImage;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ClearFilesResponse;
 import io.tideline.proto.internal.v1.Erasure;
 import io.tideline.proto.internal.v1.ErasureChange;
@@ -15,7 +14,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -67,13 +65,10 @@ public final class UsedTargets {
     this.members = members;
   }
 
-  /** The change that lists a target; empty before cluster version 0.5. */
-  public static Optional<ErasureChange.Builder> use(
-      CatalogImage image, String location, String nodeId) {
-    UsedTarget.Builder target = UsedTarget.newBuilder().setLocation(location).setNodeId(nodeId);
-    return image.activeVersion().isAtLeast(ClusterVersion.V0_5)
-        ? Optional.of(ErasureChange.newBuilder().setUseTarget(target))
-        : Optional.empty();
+  /** The change that lists a target. */
+  public static ErasureChange.Builder use(String location, String nodeId) {
+    return ErasureChange.newBuilder()
+        .setUseTarget(UsedTarget.newBuilder().setLocation(location).setNodeId(nodeId));
   }
 
   /**

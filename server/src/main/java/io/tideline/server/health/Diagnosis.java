@@ -20,6 +20,9 @@ public final class Diagnosis {
   /** How those warnings of a node begin that say that clients cannot write. */
   public static final String REFUSES_WRITES = "refuses writes";
 
+  /** How the warning of a node begins whose cluster version is too old for applications. */
+  public static final String BELOW_FLOOR = "serves only administration";
+
   /** What to do if a majority cannot come back. */
   public static final String LOST_MAJORITY_ADVICE =
       "If most disks are lost for good, 'tideline cluster unsafe-recover' goes on from the rest";
@@ -39,9 +42,17 @@ public final class Diagnosis {
     for (NodeHealth node : nodes) {
       node.getWarningsList().forEach(warning -> problems.add(NodeProblems.warned(node, warning)));
     }
+    if (down.size() < nodes.size()
+        && nodes.stream().filter(NodeHealth::getAlive).allMatch(Diagnosis::isBelowFloor)) {
+      problems.add(NodeProblems.allBelowFloor());
+    }
     Set<String> downIds = down.stream().map(NodeHealth::getNodeId).collect(toSet());
     problems.addAll(PartitionProblems.of(partitions, downIds, lagMax));
     return problems;
+  }
+
+  private static boolean isBelowFloor(NodeHealth node) {
+    return node.getWarningsList().stream().anyMatch(warning -> warning.startsWith(BELOW_FLOOR));
   }
 
   /**
@@ -57,7 +68,10 @@ public final class Diagnosis {
         problems.remove(NodeProblems.down(node));
       }
       node.getWarningsList().stream()
-          .filter(warning -> isStopped || !warning.startsWith(REFUSES_WRITES))
+          .filter(
+              warning ->
+                  isStopped
+                      || !(warning.startsWith(REFUSES_WRITES) || warning.startsWith(BELOW_FLOOR)))
           .forEach(warning -> problems.remove(NodeProblems.warned(node, warning)));
     }
     return problems;

@@ -16,12 +16,15 @@ import java.util.stream.Stream;
 /** What to do about a node that is down, or warns. */
 final class NodeProblems {
 
-  /** Warnings are known by their beginning, because earlier releases send nothing but the text. */
+  /** Warnings are known by their beginning, because nodes send nothing but the text. */
   private record Remedy(Pattern beginning, Topic topic, String advice) {
     Remedy(String beginning, Topic topic, String advice) {
       this(Pattern.compile(beginning), topic, advice);
     }
   }
+
+  private static final String BELOW_FLOOR_ADVICE =
+      "'tideline cluster status' shows which members are down or older (docs/operating/upgrades.md)";
 
   private static final List<Remedy> REMEDIES =
       List.of(
@@ -42,10 +45,7 @@ final class NodeProblems {
               "the archive of the log has a gap",
               TOPIC_BACKUP,
               "if no backup starts, run 'tideline backup create'"),
-          new Remedy(
-              "backup\\.target is set",
-              TOPIC_BACKUP,
-              "upgrade all nodes, then run 'tideline cluster finalize'"),
+          new Remedy(Diagnosis.BELOW_FLOOR, TOPIC_NODE, BELOW_FLOOR_ADVICE),
           new Remedy(
               "has a (certificate|public certificate|CA) that",
               TOPIC_CERTIFICATE,
@@ -83,6 +83,15 @@ final class NodeProblems {
         "node " + node.getNodeId() + " does not answer on " + node.getGrpcAddress(),
         "start it again, and keep the others running. If it does not start, run 'tideline doctor'"
             + " there");
+  }
+
+  static HealthProblem allBelowFloor() {
+    return HealthProblem.newBuilder()
+        .setState(HealthState.HEALTH_STATE_UNAVAILABLE)
+        .setTopic(TOPIC_NODE)
+        .setWhat("no node serves applications until the cluster version has risen")
+        .setAdvice(BELOW_FLOOR_ADVICE)
+        .build();
   }
 
   static HealthProblem warned(NodeHealth node, String warning) {

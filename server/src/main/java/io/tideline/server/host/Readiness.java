@@ -1,5 +1,6 @@
 package io.tideline.server.host;
 
+import io.tideline.server.catalog.VersionFloor;
 import io.tideline.server.clock.MonotonicClock;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -37,6 +38,9 @@ public final class Readiness {
   interface Facts {
     boolean isAlone();
 
+    /** As {@link VersionFloor#obstacle}. */
+    Optional<String> belowFloor();
+
     long catalogAgeMillis();
 
     /** Of the replicas whose partitions have other voters. */
@@ -73,7 +77,8 @@ public final class Readiness {
   public static Readiness of(
       ReplicaHost host, long electionTimeoutMillis, MonotonicClock monotonic) {
     return new Readiness(
-        new ReadinessFacts(host.members(), host.catalog(), host.localReplicas(), host.transfers()),
+        new ReadinessFacts(
+            host.members(), host.catalog(), host.localReplicas(), host.transfers(), host.floor()),
         electionTimeoutMillis,
         monotonic);
   }
@@ -86,7 +91,8 @@ public final class Readiness {
     this.majorityMillis = monotonic.millis();
     this.progressMillis = majorityMillis;
     this.isCatchingUp = !facts.isAlone();
-    this.obstacle = isCatchingUp ? Optional.of("catching up") : Optional.empty();
+    this.obstacle =
+        facts.belowFloor().or(() -> isCatchingUp ? Optional.of("catching up") : Optional.empty());
   }
 
   /** Why the node was not ready at the last look. Anybody may read it, so it has no names. */
@@ -110,7 +116,7 @@ public final class Readiness {
                   + TimeUnit.MILLISECONDS.toSeconds(patienceMillis)
                   + " s");
     } else {
-      obstacle = isCatchingUp ? lookAtCopies(now) : Optional.empty();
+      obstacle = facts.belowFloor().or(() -> isCatchingUp ? lookAtCopies(now) : Optional.empty());
     }
   }
 

@@ -5,6 +5,7 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.StoreState;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.catalog.LocalReplicas;
+import io.tideline.server.catalog.VersionFloor;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.host.Readiness.Copy;
 import io.tideline.server.partition.PartitionHost;
@@ -13,18 +14,28 @@ import io.tideline.server.replica.PartitionStatus;
 import io.tideline.server.replica.PartitionStatus.Role;
 import io.tideline.server.transfer.SnapshotTransfers;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /** Reads what {@link Readiness} goes by from a node's catalog and replicas. */
 record ReadinessFacts(
-    Members members, Catalog catalog, LocalReplicas replicas, SnapshotTransfers transfers)
+    Members members,
+    Catalog catalog,
+    LocalReplicas replicas,
+    SnapshotTransfers transfers,
+    VersionFloor floor)
     implements Readiness.Facts {
 
   @Override
   public boolean isAlone() {
     return members.isAlone();
+  }
+
+  @Override
+  public Optional<String> belowFloor() {
+    return floor.obstacle();
   }
 
   @Override

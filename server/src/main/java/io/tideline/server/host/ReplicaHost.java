@@ -5,7 +5,6 @@ import io.tideline.lsm.CorruptionException;
 import io.tideline.lsm.Engine;
 import io.tideline.lsm.EngineResources;
 import io.tideline.lsm.fs.FileSystem;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.proto.internal.v1.HintBatch;
 import io.tideline.server.backup.restore.RestoreParts;
@@ -14,6 +13,7 @@ import io.tideline.server.catalog.CatalogParts;
 import io.tideline.server.catalog.CatalogReplica;
 import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.catalog.PartitionRouter;
+import io.tideline.server.catalog.VersionFloor;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.clock.Scheduler;
 import io.tideline.server.clock.Timeout;
@@ -170,6 +170,7 @@ public final class ReplicaHost implements AutoCloseable {
   private final GenerationWatch generations;
   private final RecoveryCalls recovery;
   private final ReplicaRepair repair;
+  private final VersionFloor floor;
   private final HostWarnings warnings;
   private final LogWatch logWatch;
   private final RestoreParts restoreParts;
@@ -288,10 +289,8 @@ public final class ReplicaHost implements AutoCloseable {
             clock::passed,
             monotonic);
     Catalog catalog = metadata.catalog();
-    groups.expectOldMembers(() -> !catalog.image().activeVersion().isAtLeast(ClusterVersion.V0_7));
     groups.stretchLearnerHeartbeats(
-        PartitionHost.CATALOG_PARTITION,
-        () -> CallPeriod.factor(settings.members(), catalog.image()));
+        PartitionHost.CATALOG_PARTITION, () -> CallPeriod.factor(settings.members()));
     this.upkeep =
         new ReplicaUpkeep(
             settings,
@@ -337,6 +336,7 @@ public final class ReplicaHost implements AutoCloseable {
     this.recovery =
         new RecoveryCalls(
             copies, new RecoveryCoordinator(copies, metadata.log(), peers.recovery(), clock));
+    this.floor = new VersionFloor(catalog);
     this.warnings =
         new HostWarnings(
             resources,
@@ -398,6 +398,8 @@ public final class ReplicaHost implements AutoCloseable {
     }
     coldPool.collectRegularly(monotonic);
     control.loop().resume();
+    controller().raiseVersion().join();
+    floor.obstacle().ifPresent(why -> LOG.warn("this node {}", why));
     if (givesUpOnlyCopies && lost.isEmpty() && !settings.members().isAlone()) {
       LOG.info("--accept-loss has found no sole replica to give up");
     }
@@ -525,6 +527,10 @@ public final class ReplicaHost implements AutoCloseable {
   /** Shows what is known of the stores; before {@link #serve} returns, maybe not all of them. */
   public Catalog catalog() {
     return metadata.catalog();
+  }
+
+  public VersionFloor floor() {
+    return floor;
   }
 
   /** Leads from keys to partitions, wherever their replicas are. */
@@ -680,7 +686,9 @@ public final class ReplicaHost implements AutoCloseable {
 
   /** What an operator should see to on this node: what is wrong, and what to do. */
   public List<String> warnings() {
-    List<String> all = new ArrayList<>(warnings.all());
+    List<String> all = new ArrayList<>();
+    floor.obstacle().ifPresent(all::add);
+    all.addAll(warnings.all());
     reclaimSchedule.warning().ifPresent(all::add);
     all.addAll(failing.warnings());
     return all;

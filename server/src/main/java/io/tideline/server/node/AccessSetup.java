@@ -62,8 +62,7 @@ final class AccessSetup {
               var _ = controller.changeAccess(use);
             },
             name -> catalog.find(name).filter(store -> store.options().getAuditAll()).isPresent(),
-            () -> members.transport().tls().flatMap(NodeTls::masterKey),
-            () -> catalog.image().activeVersion()),
+            () -> members.transport().tls().flatMap(NodeTls::masterKey)),
         clock,
         monotonic,
         opened.apply(audit),

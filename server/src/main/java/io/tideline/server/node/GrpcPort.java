@@ -31,7 +31,6 @@ import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.local.LocalDoor;
 import io.tideline.server.service.monitor.ForwardedWrites;
 import io.tideline.server.service.routing.NodeInfo;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.rpc.AccessGuard;
 import io.tideline.server.service.rpc.CallRunner;
 import io.tideline.server.service.rpc.CallThreads;
@@ -267,10 +266,6 @@ final class GrpcPort {
   /** The same services, for adapters inside the node. */
   LocalDoor localDoor() {
     return localDoor;
-  }
-
-  VersionGate versions() {
-    return services.versions();
   }
 
   /** Has the health service report SERVING for all services. */

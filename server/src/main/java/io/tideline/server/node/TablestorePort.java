@@ -1,6 +1,5 @@
 package io.tideline.server.node;
 
-import io.tideline.manager.ClusterVersion;
 import io.tideline.server.access.AccessKeys;
 import io.tideline.server.catalog.Catalog;
 import io.tideline.server.clock.MonotonicClock;
@@ -9,7 +8,6 @@ import io.tideline.server.http.AdapterPort;
 import io.tideline.server.http.HttpPort;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.service.local.LocalDoor;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.tablestore.Gateway;
 import io.tideline.server.tablestore.table.Definitions;
 import java.io.IOException;
@@ -58,9 +56,8 @@ final class TablestorePort implements AutoCloseable {
     return port.port();
   }
 
-  void serve(LocalDoor door, AccessKeys keys, VersionGate versions) {
-    gateway.serve(
-        door, keys, () -> versions.require(ClusterVersion.V0_4, "the Tablestore gateway"));
+  void serve(LocalDoor door, AccessKeys keys) {
+    gateway.serve(door, keys);
   }
 
   /** Before the services stop, for a request may be between two of its calls. */

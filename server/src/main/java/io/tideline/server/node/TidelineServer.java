@@ -315,6 +315,7 @@ public final class TidelineServer implements AutoCloseable {
             slowLog,
             live.number(ConfigKey.GRPC_WAIT),
             memory.networkBytes(),
+            host.floor()::obstacle,
             monotonic);
     if (Boolean.parseBoolean(config.text(ConfigKey.READS_BY_LEASE))) {
       runner.allowLeases();
@@ -380,14 +381,14 @@ public final class TidelineServer implements AutoCloseable {
             info::join);
     opened("gRPC port", grpc::close);
     localDoor.complete(grpc.localDoor());
+    if (Boolean.parseBoolean(config.text(ConfigKey.CLUSTER_AUTO_FINALIZE))) {
+      host.controller().autoFinalize();
+    }
     try {
       recovery.serve(host);
     } catch (OnlyCopiesException e) {
       isDiskRefused = true;
       throw new StartException(String.valueOf(e.getMessage()), e);
-    }
-    if (Boolean.parseBoolean(config.text(ConfigKey.CLUSTER_AUTO_FINALIZE))) {
-      host.controller().autoFinalize(directory.isNew() && mayBootstrap).join();
     }
     Bootstrap.end(config, files);
     closing.noteServing();
@@ -428,7 +429,7 @@ public final class TidelineServer implements AutoCloseable {
     backups.start(metrics);
     serving = true;
     runner.started();
-    tablestore.ifPresent(it -> it.serve(grpc.localDoor(), door.accessKeys(), grpc.versions()));
+    tablestore.ifPresent(it -> it.serve(grpc.localDoor(), door.accessKeys()));
     Readiness watched =
         Readiness.of(host, config.number(ConfigKey.RAFT_ELECTION_TIMEOUT), monotonic);
     readiness = Optional.of(watched);

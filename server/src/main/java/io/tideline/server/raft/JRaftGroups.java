@@ -67,7 +67,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
@@ -398,15 +397,6 @@ public final class JRaftGroups implements RaftGroups, AutoCloseable {
    */
   public void prefer(ToIntFunction<String> ofNode) {
     preference = ofNode;
-  }
-
-  /**
-   * Tells whether nodes before 0.7 may be members.
-   *
-   * @param whether must not block
-   */
-  public void expectOldMembers(BooleanSupplier whether) {
-    port.expectOldMembers(whether);
   }
 
   /**

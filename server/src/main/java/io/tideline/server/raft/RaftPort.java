@@ -37,7 +37,6 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,9 +52,6 @@ final class RaftPort implements AutoCloseable {
 
   private final InetSocketAddress address;
   private final RpcServer server;
-
-  /** True until the catalog is open and can tell. */
-  private volatile BooleanSupplier hasOldMembers = () -> true;
 
   /** Drops them until the node can hold any. */
   private volatile Consumer<HintBatch> hintReceiver = _ -> {};
@@ -131,7 +127,7 @@ final class RaftPort implements AutoCloseable {
                 new MemberProcessors.Votes(threads, open), RequestVoteRequest::getServerId),
             security.guarded(
                 new MemberProcessors.TakeOver(threads, open), TimeoutNowRequest::getServerId),
-            readIndexes(threads, security),
+            security.guarded(new ReadIndexRequestProcessor(threads), ReadIndexRequest::getServerId),
             // Blocks for a whole copy: on this executor nothing waits behind it.
             security.guarded(
                 new MemberProcessors.Snapshots(threads, open), InstallSnapshotRequest::getServerId))
@@ -170,27 +166,6 @@ final class RaftPort implements AutoCloseable {
   /** As {@link JRaftGroups#exchangeHints}. */
   void receiveHints(Consumer<HintBatch> receiver) {
     hintReceiver = receiver;
-  }
-
-  /**
-   * A node before 0.7 passes a request for a read index on in the asker's name. So that name is
-   * checked only once no such node can be a member. The request changes nothing.
-   */
-  private RpcProcessor<ReadIndexRequest> readIndexes(Executor threads, ChannelSecurity security) {
-    RpcProcessor<ReadIndexRequest> unguarded = new ReadIndexRequestProcessor(threads);
-    RpcProcessor<ReadIndexRequest> guarded =
-        security.guarded(unguarded, ReadIndexRequest::getServerId);
-    return new ReadIndexRequestProcessor(threads) {
-      @Override
-      public void handleRequest(RpcContext call, ReadIndexRequest request) {
-        (hasOldMembers.getAsBoolean() ? unguarded : guarded).handleRequest(call, request);
-      }
-    };
-  }
-
-  /** As {@link JRaftGroups#expectOldMembers}. */
-  void expectOldMembers(BooleanSupplier whether) {
-    hasOldMembers = whether;
   }
 
   @Override

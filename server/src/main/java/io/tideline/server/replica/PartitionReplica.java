@@ -10,6 +10,7 @@ import io.tideline.lsm.MemoryOnly;
 import io.tideline.lsm.RangeHash;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.ScrubStatus;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.FileSizes;
 import io.tideline.server.clock.Scheduler;
 import io.tideline.server.command.Command;
@@ -357,6 +358,13 @@ public final class PartitionReplica implements Replica, AutoCloseable {
 
   /** Null if a client's write is admitted; else why not. */
   private @Nullable Refusal admit(PendingWrite<?> write) {
+    if (isBelowFloor()) {
+      return Refusal.of(
+          Refusal.Reason.UNAVAILABLE,
+          "partition %d has not reached cluster version %s yet"
+              .formatted(partitionId, ClusterVersion.FLOOR),
+          ReplicaReads.RETRY_MILLIS);
+    }
     Refusal refusal = admit(write, false);
     if (refusal == null || refusal.reason() != Refusal.Reason.DISK_FULL) {
       return refusal;
@@ -387,6 +395,14 @@ public final class PartitionReplica implements Replica, AutoCloseable {
     return usesReserve
         ? context.admission().tryAcquireForRemoval(write.bytes())
         : context.admission().tryAcquire(write.bytes());
+  }
+
+  /**
+   * Whether it takes only the cluster's own commands. A write that the catalog's version has let in
+   * must not be applied by older rules, as it would be just after an upgrade or a restore.
+   */
+  boolean isBelowFloor() {
+    return stateMachine.isBelowFloor();
   }
 
   /** Refuses appends while other writes go on, or with null takes them again. */

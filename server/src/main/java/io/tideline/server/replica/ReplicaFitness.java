@@ -1,5 +1,7 @@
 package io.tideline.server.replica;
 
+import io.tideline.manager.ClusterVersion;
+
 /**
  * Says why a replica should not lead, be merged or be moved now. Each answer is a phrase for
  * people, and empty if nothing is in the way.
@@ -10,6 +12,9 @@ public final class ReplicaFitness {
 
   /** Why the replica should not be made the leader. */
   public static String unfitToLead(PartitionReplica replica) {
+    if (replica.isBelowFloor()) {
+      return "takes no writes below cluster version " + ClusterVersion.FLOOR;
+    }
     PartitionStatus status = replica.status();
     return status.role() == PartitionStatus.Role.FOLLOWER
         ? unfit(replica, status)
@@ -20,8 +25,9 @@ public final class ReplicaFitness {
   public static String unfitToMerge(PartitionReplica replica) {
     PartitionStatus status = replica.status();
     return status.role() == PartitionStatus.Role.LEADER
+            || status.role() == PartitionStatus.Role.FOLLOWER
         ? unfit(replica, status)
-        : unfitToLead(replica);
+        : "is " + status.role();
   }
 
   /** Why the replica's files should stay on their disk for now. */

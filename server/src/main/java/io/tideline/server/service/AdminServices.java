@@ -49,7 +49,6 @@ final class AdminServices {
         new DiskMoveListing(node.catalog(), node.controller(), node.members(), node.peers());
     this.balance =
         new BalanceCalls(
-            shared.versions,
             node.catalog(),
             node.controller(),
             node.members(),

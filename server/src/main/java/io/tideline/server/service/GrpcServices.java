@@ -7,7 +7,6 @@ import io.tideline.server.cluster.PeerStream;
 import io.tideline.server.metrics.NodeMetrics;
 import io.tideline.server.service.multiplex.Multiplexer;
 import io.tideline.server.service.repair.Repairer;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.rpc.ServiceTable;
 import java.util.List;
 import java.util.function.Supplier;
@@ -88,10 +87,6 @@ public final class GrpcServices {
   private static Multiplexer newMultiplexer(NodeParts node, int openCallsMax) {
     return new Multiplexer(
         node.runner(), node.door(), node.tailThreads().workers(), openCallsMax, node.monotonic());
-  }
-
-  public VersionGate versions() {
-    return shared.versions;
   }
 
   /** What gRPC serves. */

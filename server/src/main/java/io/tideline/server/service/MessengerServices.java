@@ -73,8 +73,7 @@ final class MessengerServices {
             node.monotonic());
     this.rosters = new Rosters(shared.stores, shared.partitions);
     this.rosterListing = new RosterListing(shared.stores, shared.partitions);
-    this.reactions =
-        new ReactionReads(shared.stores, shared.versions, shared.partitions, shared.gate::self);
+    this.reactions = new ReactionReads(shared.stores, shared.partitions, shared.gate::self);
     this.indexes =
         new UserIndexes(
             shared.stores, shared.partitions, shared.repairs, shared.metaBatches, node.hints());
@@ -95,16 +94,12 @@ final class MessengerServices {
   }
 
   private List<ServerServiceDefinition> memberServices() {
-    ConversationTtls ttls =
-        new ConversationTtls(shared.stores, shared.versions, shared.forwarding, node.clock());
+    ConversationTtls ttls = new ConversationTtls(shared.stores, shared.forwarding, node.clock());
     StepCalls steps =
-        new StepCalls(
-            shared.stores, shared.versions, waits, shared.messages, shared.operations.locks());
+        new StepCalls(shared.stores, waits, shared.messages, shared.operations.locks());
     MemberUpdates updates =
-        new MemberUpdates(
-            shared.stores, shared.versions, shared.inspections, shared.metaCalls, shared.messages);
-    MemberQueries queries =
-        new MemberQueries(shared.stores, shared.versions, rosters, shared.metaBatches);
+        new MemberUpdates(shared.stores, shared.inspections, shared.metaCalls, shared.messages);
+    MemberQueries queries = new MemberQueries(shared.stores, rosters, shared.metaBatches);
     UserWrites users = new UserWrites(shared.gate);
     UserMembers members = new UserMembers(shared.gate, rosters::list, queries::query);
     return List.of(
@@ -200,7 +195,6 @@ final class MessengerServices {
     Handlers handlers =
         new Handlers(
             shared.stores,
-            shared.versions,
             erasures,
             shared.compactions,
             rosters,
@@ -211,7 +205,7 @@ final class MessengerServices {
             shared.listing,
             shared.reads,
             shared.edits,
-            new CursorRemovals(shared.stores, shared.forwarding, shared.versions));
+            new CursorRemovals(shared.stores, shared.forwarding));
     EraseCalls erase = new EraseCalls(handlers, cleanups);
     cleanups.watch(
         new OrphanedCleanups(
@@ -221,18 +215,16 @@ final class MessengerServices {
             node.eraser(),
             shared.cluster,
             node.monotonic()));
-    UserHistory userHistory =
-        new UserHistory(shared.stores, shared.gate, shared.versions, shared.partitions);
+    UserHistory userHistory = new UserHistory(shared.stores, shared.gate, shared.partitions);
     UserLists userLists =
         new UserLists(
             shared.stores,
             shared.gate,
-            shared.versions,
             shared.conversations,
             shared.walks,
             indexes,
             new Feeds(shared.stores, shared.forwarding, indexes));
-    OwnRemovals removals = new OwnRemovals(shared.stores, shared.versions, shared.gate::self);
+    OwnRemovals removals = new OwnRemovals(shared.stores, shared.gate::self);
     return List.of(
         new ServiceTable(UserServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(

@@ -46,7 +46,6 @@ final class SearchServices {
     SearchCalls search =
         new SearchCalls(
             shared.stores,
-            shared.versions,
             new ScatterSearch.Ways(
                 searches,
                 new ReplicaSearches(node.members(), node.calls()::call, node.monotonic())),

@@ -1,6 +1,5 @@
 package io.tideline.server.service;
 
-import io.tideline.manager.ClusterVersion;
 import io.tideline.server.service.admin.ClusterNodes;
 import io.tideline.server.service.admin.CompactCalls;
 import io.tideline.server.service.admin.RevocationCopies;
@@ -67,20 +66,16 @@ final class SharedHandlers {
     forwarding = new Forwarding(node.members(), node.calls()::call, node.monotonic());
     partitions = new PartitionReads(stores, forwarding);
     cluster = new ClusterNodes(node.catalog(), node.localReplicas(), node.members(), node.peers());
-    messages =
-        new MessageValidator(
-            node.messageBytesMax(),
-            () -> versions.require(ClusterVersion.V0_4, "a JSON value"),
-            node.storeBytesMax());
+    messages = new MessageValidator(node.messageBytesMax(), node.storeBytesMax());
     validator = new TimelineValidator(messages);
-    operations = new OperationWrites(versions, messages);
+    operations = new OperationWrites(messages);
     reads = new TimelineReads(stores, forwarding, validator);
     sync = new SyncReads(stores, forwarding, validator);
     listing = new TimelineListing(stores, forwarding, validator);
     metas = new MetaListing(stores, forwarding, new MetaValidator(messages));
     edits = new TimelineEdits(stores, forwarding, validator, messages, operations);
     summaries = new Summaries(stores, forwarding);
-    conversations = new ConversationCalls(stores, forwarding, summaries, versions, node.clock());
+    conversations = new ConversationCalls(stores, forwarding, summaries, node.clock());
     walks = new MembershipWalks(stores, forwarding, summaries);
     memberships = new Memberships(metas, node.clock(), node.door().membershipBytes());
     gate =
@@ -93,7 +88,7 @@ final class SharedHandlers {
     inspections = new Inspections(node.catalog(), stores, forwarding);
     MembershipWrites guard = new MembershipWrites(stores, inspections);
     metaCalls = new MetaCalls(stores, forwarding, messages, operations, guard);
-    metaBatches = new MetaBatches(stores, forwarding, versions, new MetaValidator(messages), guard);
+    metaBatches = new MetaBatches(stores, forwarding, new MetaValidator(messages), guard);
     repairs = new RepairStatus(node.catalog(), inspections);
     compactions =
         new CompactCalls(node.jobs(), node.reclaimer(), node.members(), node.peers(), stores);

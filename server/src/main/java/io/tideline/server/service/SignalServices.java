@@ -44,16 +44,9 @@ final class SignalServices {
   List<ServerServiceDefinition> definitions(Tails tails) {
     SignalSends sends =
         new SignalSends(
-            node.catalog(),
-            shared.stores,
-            shared.versions,
-            shared.forwarding,
-            shared.gate,
-            board,
-            spread);
+            node.catalog(), shared.stores, shared.forwarding, shared.gate, board, spread);
     SignalReads reads =
-        new SignalReads(
-            shared.stores, shared.versions, shared.forwarding, shared.gate, board, tails);
+        new SignalReads(shared.stores, shared.forwarding, shared.gate, board, tails);
     return List.of(
         new ServiceTable(SignalServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(

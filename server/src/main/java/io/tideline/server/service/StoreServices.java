@@ -110,8 +110,7 @@ final class StoreServices {
     BackupCalls backup =
         new BackupCalls(node.backups(), node.backupDuty(), node.eraser(), shared.versions);
     BackupDutyCalls duty =
-        new BackupDutyCalls(
-            node.members(), node.calls(), node.backupOverview(), node.backups(), shared.versions);
+        new BackupDutyCalls(node.members(), node.calls(), node.backupOverview(), node.backups());
     return new ServiceTable(BackupServiceGrpc.getServiceDescriptor(), node.runner(), false)
         .onStream(BackupServiceGrpc.getCreateBackupMethod(), backup::create)
         .on(BackupServiceGrpc.getStartBackupMethod(), duty::start)

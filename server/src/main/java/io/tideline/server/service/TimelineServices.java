@@ -81,12 +81,11 @@ final class TimelineServices {
                         node.catalog(),
                         shared.stores,
                         new Rosters(shared.stores, shared.partitions),
-                        shared.versions,
                         node.controller()::noteConversationRestored)
                     ::step)
             .on(
                 HistoryServiceGrpc.getReadMemberExtrasMethod(),
-                new MemberExtrasReads(shared.stores, shared.versions, shared.inspections)::read)
+                new MemberExtrasReads(shared.stores, shared.inspections)::read)
             .build(),
         new ServiceTable(NodeConversationServiceGrpc.getServiceDescriptor(), node.runner(), true)
             .on(NodeConversationServiceGrpc.getSummarizeMethod(), shared.summaries::summarize)
@@ -97,7 +96,7 @@ final class TimelineServices {
   }
 
   private ServerServiceDefinition timelineService(Multiplexer multiplexer) {
-    AppendTimes times = new AppendTimes(shared.versions, node.clock());
+    AppendTimes times = new AppendTimes(node.clock());
     TimelineWrites writes =
         new TimelineWrites(shared.stores, shared.validator, times, node.clock());
     BatchWrites batches = new BatchWrites(shared.stores, shared.validator, times, node.clock());
@@ -117,12 +116,7 @@ final class TimelineServices {
             node.clock());
     Sends sends =
         new Sends(
-            shared.stores,
-            shared.versions,
-            shared.validator,
-            writes,
-            new UserWrites(shared.gate),
-            node.clock());
+            shared.stores, shared.validator, writes, new UserWrites(shared.gate), node.clock());
     UserSyncs userSyncs = new UserSyncs(shared.gate, shared.validator, shared.sync, shared.reads);
     UserTails userTails = new UserTails(shared.validator, userSyncs, tails);
     return new ServiceTable(TimelineServiceGrpc.getServiceDescriptor(), node.runner(), true)
@@ -212,9 +206,9 @@ final class TimelineServices {
 
   private ServerServiceDefinition cursorService() {
     CursorCalls cursors = new CursorCalls(shared.stores, shared.forwarding);
-    CursorWrites writes = new CursorWrites(shared.stores, shared.versions);
+    CursorWrites writes = new CursorWrites(shared.stores);
     CursorPages pages = new CursorPages(shared.stores, shared.forwarding);
-    CursorTails cursorTails = new CursorTails(shared.stores, shared.versions, pages, tails);
+    CursorTails cursorTails = new CursorTails(shared.stores, pages, tails);
     UserCursors users = new UserCursors(shared.gate, cursors, writes, shared.reads);
     UserCursorTails userTails = new UserCursorTails(shared.gate, pages, cursorTails);
     return new ServiceTable(CursorServiceGrpc.getServiceDescriptor(), node.runner(), true)
@@ -223,7 +217,7 @@ final class TimelineServices {
         .onWrite(CursorServiceGrpc.getSetCursorsMethod(), writes::planSet, forUsers(users::set))
         .on(
             CursorServiceGrpc.getRemoveCursorsMethod(),
-            new CursorRemovals(shared.stores, shared.forwarding, shared.versions)::remove)
+            new CursorRemovals(shared.stores, shared.forwarding)::remove)
         .onStream(CursorServiceGrpc.getTailCursorsMethod(), cursorTails::open, userTails::open)
         .on(
             CursorServiceGrpc.getGetCursorsMethod(),

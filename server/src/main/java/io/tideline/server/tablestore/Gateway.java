@@ -42,10 +42,7 @@ public final class Gateway {
     return adapter;
   }
 
-  /**
-   * @param requireActive throws a FailureException unless the cluster's version allows the gateway
-   */
-  public void serve(LocalDoor door, AccessKeys keys, Runnable requireActive) {
-    adapter.serve(new Backend(door, keys, requireActive));
+  public void serve(LocalDoor door, AccessKeys keys) {
+    adapter.serve(new Backend(door, keys));
   }
 }

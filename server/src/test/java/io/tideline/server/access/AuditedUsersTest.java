@@ -80,20 +80,6 @@ final class AuditedUsersTest {
     }
   }
 
-  @Test
-  void linesNameNoUserWhileTheNodeMayGoBackToAReleaseThatCannotRedactThem() throws Exception {
-    try (Callers callers = new Callers(directory);
-        TestNode node =
-            callers.start(
-                directory.resolve("data"), InstantSource.system(), "cluster.auto_finalize=false")) {
-      findMethods(node);
-      assertThatThrownBy(() -> call(node, "TotalUnread {$D,\"user\":$U}"));
-
-      await().until(() -> !lines("TotalUnread").isEmpty());
-      assertThat(lines("TotalUnread")).noneMatch(line -> line.contains("\"ana\""));
-    }
-  }
-
   private void findMethods(TestNode node) throws Exception {
     Visitor.served(node).stream()
         .filter(Visitor::isPublic)

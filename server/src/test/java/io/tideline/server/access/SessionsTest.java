@@ -7,7 +7,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.tideline.manager.AccessImage;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.AccessRecord;
 import io.tideline.proto.internal.v1.AccountRecord;
 import io.tideline.proto.v1.AccessMode;
@@ -52,13 +51,7 @@ final class SessionsTest {
             AccessRecord.getDefaultInstance());
     audit = AuditLog.open(directory, Duration.ZERO, clock, clock, () -> 0);
     var cluster =
-        new Doorkeeper.Cluster(
-            "cluster",
-            () -> accounts,
-            _ -> {},
-            _ -> false,
-            Optional::empty,
-            () -> ClusterVersion.NEWEST);
+        new Doorkeeper.Cluster("cluster", () -> accounts, _ -> {}, _ -> false, Optional::empty);
     sessions =
         new Doorkeeper(AccessMode.ACCESS_MODE_OBSERVE, cluster, clock, millis::get, audit, 0)
             .sessions();

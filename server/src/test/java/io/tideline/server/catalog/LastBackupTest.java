@@ -70,9 +70,13 @@ final class LastBackupTest {
     return CatalogImage.of(List.of(), 1, 1, Set.of(), nodes);
   }
 
+  /** As a node of the image's version has logged it. */
   private CatalogChange.Builder backup(long millis, Long... storeIds) {
-    return LastBackup.change(
-        image, BackupMade.newBuilder().setTimeMs(millis).addAllStoreIds(List.of(storeIds)).build());
+    CatalogChange.Builder change = CatalogChange.newBuilder();
+    return image.activeVersion().isAtLeast(ClusterVersion.V0_5)
+        ? change.setBackupMade(
+            BackupMade.newBuilder().setTimeMs(millis).addAllStoreIds(List.of(storeIds)))
+        : change.setBackupMadeMs(millis);
   }
 
   private long create(String name) {

@@ -2,7 +2,6 @@ package io.tideline.server.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tideline.manager.ClusterVersion;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -10,8 +9,7 @@ final class CallPeriodTest {
 
   @ParameterizedTest
   @CsvSource({"0, 1", "32, 1", "33, 2", "64, 2", "65, 3", "1024, 3"})
-  void onlyLargeFinalizedClustersCallLessOften(int nodes, int factor) {
-    assertThat(CallPeriod.factor(nodes, ClusterVersion.V0_5)).isEqualTo(factor);
-    assertThat(CallPeriod.factor(nodes, ClusterVersion.V0_4)).isOne();
+  void onlyLargeClustersCallLessOften(int nodes, int factor) {
+    assertThat(CallPeriod.factor(nodes)).isEqualTo(factor);
   }
 }

@@ -51,7 +51,7 @@ final class RememberedEditTest {
       assertThat(fixture.apply(2, replace(OptionalLong.of(7)), replace(OptionalLong.empty())))
           .containsExactly(new EditResult.Done(0, Effect.UNCHANGED), new EditResult.Conflict());
       try (ReadView view = fixture.engine.view()) {
-        assertThat(RememberedEdit.find(view, TIMELINE, 1, bytes("x"), false))
+        assertThat(RememberedEdit.find(view, TIMELINE, 1, bytes("x")))
             .hasValue(new RememberedEdit(0, 0, Effect.UNCHANGED, OptionalLong.of(7)));
       }
     }
@@ -87,7 +87,7 @@ final class RememberedEditTest {
       try (ReadView view = fixture.engine.view()) {
         byte[] key = HexFormat.of().parseHex("61fe0a" + "0000000000000001" + "78000b");
         assertThat(view.record(RecordTables.DEDUP, key)).isPresent();
-        assertThat(RememberedEdit.find(view, TIMELINE, 1, bytes("x"), true))
+        assertThat(RememberedEdit.find(view, TIMELINE, 1, bytes("x")))
             .hasValue(new RememberedEdit(0, 0, Effect.CHANGED, OptionalLong.of(7)));
       }
       assertThat(increment(fixture, 1_200).getDone().getDuplicate()).isTrue();

@@ -69,7 +69,7 @@ final class Chat implements AutoCloseable {
 
   Chat(SequenceMode inboxMode, int fanOutMax, int weightMax) throws IOException {
     this(
-        inboxMode, fanOutMax, weightMax, ClusterVersion.V0_6, /* quietWrites= */ Integer.MAX_VALUE);
+        inboxMode, fanOutMax, weightMax, ClusterVersion.V0_7, /* quietWrites= */ Integer.MAX_VALUE);
   }
 
   /** Only this one's node gets busy, and then waits for windows. */

@@ -1,7 +1,6 @@
 package io.tideline.server.formats;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.base.Splitter;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -141,66 +140,6 @@ final class UpgradeTest {
       var _ =
           node.call(SampleNode.ADMIN, "Restore", "target: '" + directory.resolve(BACKUPS) + "'");
       SampleRepository.assertRestored(node);
-    }
-  }
-
-  @Test
-  void aClusterOfVersion03TakesWhatIsOf04OnlyAfterFinalize(@TempDir Path directory)
-      throws Exception {
-    Archive.unpack(ARCHIVES.resolve("0.3-early.zip"), directory);
-    Path newer = Files.createDirectory(directory.resolve("newer"));
-    Archive.unpack(REPOSITORIES.resolve("0.4.0.zip"), newer);
-    String restore =
-        "target: '%s' store: '%s' new_name: 'newer'"
-            .formatted(newer.resolve(BACKUPS), SampleRepository.STORE);
-    String count =
-        ArchiveMaker.at("dense", "new")
-            + " create_if_absent: true operations { key: 'n' value { increment { int64_value: 1 } } }";
-    String annotations = " options { annotations { values { key: 'a' value: 'b' } } }";
-    String create =
-        "name: 'noted' identifier_schema { name: 'n' type: IDENTIFIER_TYPE_INT64 }" + annotations;
-    String alter = "name: 'dense' update_fields: 'annotations'" + annotations;
-    try (SampleNode node =
-        new SampleNode(
-            directory.resolve(DATA),
-            directory.resolve("certs"),
-            InstantSource.fixed(NOW),
-            "cluster.auto_finalize=false")) {
-      assertThatThrownBy(() -> node.call(SampleNode.ADMIN, "CreateStore", create))
-          .hasMessageContaining("annotating a store needs cluster version 0.4");
-      assertThatThrownBy(() -> node.call(SampleNode.ADMIN, "AlterStore", alter))
-          .hasMessageContaining("annotating a store needs cluster version 0.4");
-      for (String option :
-          List.of(
-              "changes { retention_ms: 1000 }",
-              "delivery { inbox_store: 'a' membership_store: 'b' }")) {
-        String options = " options { " + option + " }";
-        String field = option.substring(0, option.indexOf(' '));
-        assertThatThrownBy(
-                () ->
-                    node.call(
-                        SampleNode.ADMIN, "CreateStore", create.replace(annotations, options)))
-            .hasMessageContaining("needs cluster version 0.5");
-        assertThatThrownBy(
-                () ->
-                    node.call(
-                        SampleNode.ADMIN,
-                        "AlterStore",
-                        "name: 'dense' update_fields: '" + field + "'" + options))
-            .hasMessageContaining("needs cluster version 0.5");
-      }
-      assertThatThrownBy(() -> node.call(SampleNode.ADMIN, "UpdateMeta", count))
-          .hasMessageContaining("needs cluster version 0.4, but 0.3 is active");
-      assertThatThrownBy(() -> node.call(SampleNode.ADMIN, "CreateAccessKey", "account: 'log'"))
-          .hasMessageContaining("needs cluster version 0.4, but 0.3 is active");
-      assertThatThrownBy(() -> node.call(SampleNode.ADMIN, "Restore", restore))
-          .hasMessageContaining("needs cluster version 0.4, but 0.3 is active");
-
-      var _ = node.call(SampleNode.ADMIN, "FinalizeUpgrade", "");
-
-      assertThat(text(node.call(SampleNode.ADMIN, "UpdateMeta", count))).contains("int64_value: 1");
-      assertThat(text(node.call(SampleNode.ADMIN, "Restore", restore)))
-          .contains("RESTORE_STAGE_DONE");
     }
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tideline.server.host.Readiness.Copy;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongPredicate;
 import org.junit.jupiter.api.Test;
 
@@ -24,6 +25,14 @@ final class ReadinessTest {
     assertThat(readiness.obstacle()).contains("catching up");
     node.isAlone = true;
     assertThat(new Readiness(node, 5_000, () -> 0).obstacle()).isEmpty();
+  }
+
+  @Test
+  void aNodeBelowTheFloorIsNotReady() {
+    node.belowFloor = Optional.of("serves only administration");
+    assertFor(60, "serves only administration");
+    node.belowFloor = Optional.empty();
+    assertFor(1, "ready");
   }
 
   @Test
@@ -95,10 +104,16 @@ final class ReadinessTest {
 
   private static final class Node implements Readiness.Facts {
     boolean isAlone;
+    Optional<String> belowFloor = Optional.empty();
     long catalogAgeMillis;
     long[] ages = {};
     List<Copy> copies = List.of(CURRENT);
     long receivedBytes;
+
+    @Override
+    public Optional<String> belowFloor() {
+      return belowFloor;
+    }
 
     @Override
     public boolean isAlone() {

@@ -99,6 +99,13 @@ public final class TestCluster implements AutoCloseable {
     return new TestCluster(directory, size, null, settings);
   }
 
+  /** Starts no node yet, on machines of the test's own. */
+  public static TestCluster stoppedOn(
+      Path directory, int size, IntFunction<Machine> machines, String... settings)
+      throws Exception {
+    return new TestCluster(directory, size, machines, settings);
+  }
+
   /** Starts all nodes at once, for a start waits for a majority. */
   public static TestCluster start(Path directory, int size) throws Exception {
     return start(directory, size, null);
@@ -176,7 +183,7 @@ public final class TestCluster implements AutoCloseable {
     return cluster;
   }
 
-  /** A new cluster activates the newest version only once its founders have reached each other. */
+  /** Waits until every node has heard that the newest version is active. */
   public void awaitNewestVersion() {
     for (TestNode node : nodes()) {
       Awaitility.await("the newest version is active")

@@ -17,7 +17,6 @@ import io.tideline.proto.v1.SplitPartitionRequest;
 import io.tideline.proto.v1.TimelineHead;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -77,19 +76,6 @@ final class ListTimelinesTest {
         .containsExactly("g", "b");
     assertThat(node.timelines().listTimelines(request().setBackward(true).build()).getBackward())
         .isTrue();
-  }
-
-  @Test
-  void backwardWaitsUntilAllNodesCanDoIt(@TempDir Path other) throws Exception {
-    try (TestNode older =
-        TestNode.start(
-            TestNode.config(other).with("cluster.auto_finalize=false"), InstantSource.system())) {
-      older.createStore("im", SequenceMode.SEQUENCE_MODE_DENSE);
-      assertThat(all(older, request())).isEmpty();
-      Refusals.assertRefused(
-          ErrorReason.ERROR_REASON_FEATURE_NOT_ACTIVE,
-          () -> older.timelines().listTimelines(request().setBackward(true).build()));
-    }
   }
 
   @Test

@@ -190,7 +190,7 @@ public final class Archive implements AutoCloseable {
 
     /** In a large cluster some node always wants a round, and each round calls all nodes. */
     private boolean isWanted(long passedMillis) {
-      int factor = CallPeriod.factor(logs.members(), image);
+      int factor = CallPeriod.factor(logs.members());
       return (factor == 1 || passedMillis >= factor * 1_000L) && hold.isCopyDue(marks);
     }
 

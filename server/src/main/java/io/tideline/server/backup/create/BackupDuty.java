@@ -2,7 +2,6 @@ package io.tideline.server.backup.create;
 
 import io.grpc.BindableService;
 import io.grpc.stub.StreamObserver;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.BackupNodeServiceGrpc;
 import io.tideline.proto.internal.v1.HasTargetRequest;
 import io.tideline.proto.internal.v1.HasTargetResponse;
@@ -69,11 +68,6 @@ public final class BackupDuty {
     return isOnDuty;
   }
 
-  /** Whether the cluster's version allows backups. */
-  boolean isActive() {
-    return catalog.image().activeVersion().isAtLeast(ClusterVersion.V0_3);
-  }
-
   /** What other nodes call. */
   public BindableService service() {
     return new BackupNodeServiceGrpc.BackupNodeServiceImplBase() {
@@ -90,7 +84,10 @@ public final class BackupDuty {
     if (staysOnStandby()) {
       return;
     }
-    isAble = hasTarget.getAsBoolean() && isActive() && reachesMajority();
+    isAble =
+        hasTarget.getAsBoolean()
+            && !catalog.image().activeVersion().isBelowFloor()
+            && reachesMajority();
     boolean was = isOnDuty;
     isOnDuty = isAble && isFirst();
     if (isOnDuty != was) {
@@ -104,7 +101,7 @@ public final class BackupDuty {
    * over.
    */
   private boolean staysOnStandby() throws InterruptedException {
-    int factor = CallPeriod.factor(members, catalog.image());
+    int factor = CallPeriod.factor(members);
     if (factor == 1 || !isAble || !hasTarget.getAsBoolean()) {
       return false;
     }

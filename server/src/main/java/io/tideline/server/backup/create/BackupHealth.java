@@ -38,10 +38,6 @@ public final class BackupHealth {
 
   /** What is wrong, and what to do. */
   public List<String> warnings() {
-    if (settings.get().target().isPresent() && !duty.isActive()) {
-      return List.of(
-          "backup.target is set, but no backup is made before `tideline cluster finalize`");
-    }
     return warnings(schedule.status(), archive.get());
   }
 

@@ -1,7 +1,6 @@
 package io.tideline.server.backup.create;
 
 import io.tideline.manager.CatalogImage;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.BackupManifest;
@@ -168,17 +167,14 @@ final class BackupJob {
   /** Before any data is sent, so that every later erasure knows of the target. */
   private static void listTarget(Cluster cluster, String location, long patienceMillis)
       throws BackupException, InterruptedException {
-    Optional<ErasureChange.Builder> use =
-        UsedTargets.use(cluster.catalog().image(), location, cluster.members().self().nodeId());
+    ErasureChange.Builder use = UsedTargets.use(location, cluster.members().self().nodeId());
     Timeout timeout = cluster.monotonic().after(patienceMillis, TimeUnit.MILLISECONDS);
     try {
-      if (use.isPresent()
-          && !Backoff.fixed(cluster.monotonic(), RETRY_MILLIS)
-              .until(
-                  timeout,
-                  () ->
-                      cluster.controller().changeErasures(use.get()).get()
-                          instanceof WriteOutcome.Applied)) {
+      if (!Backoff.fixed(cluster.monotonic(), RETRY_MILLIS)
+          .until(
+              timeout,
+              () ->
+                  cluster.controller().changeErasures(use).get() instanceof WriteOutcome.Applied)) {
         throw new BackupException(
             "the catalog cannot record the target for later erasures; see `tideline cluster health`");
       }
@@ -440,7 +436,6 @@ final class BackupJob {
   private void fail(long storeId, String why) throws BackupException {
     failures.putIfAbsent(storeId, why);
     if (storeId == CATALOG
-        || !cluster.catalog().image().activeVersion().isAtLeast(ClusterVersion.V0_6)
         || cluster.catalog().list(false).stream()
             .allMatch(store -> failures.containsKey(store.storeId()))) {
       throw new BackupException(why + ". See `tideline cluster health`");

@@ -1,6 +1,5 @@
 package io.tideline.server.backup.create;
 
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.UploadTarget;
 import io.tideline.server.clock.Timeout;
 import io.tideline.server.cluster.Member;
@@ -65,9 +64,7 @@ final class Uploaders implements AutoCloseable {
   /** Whether a node uploads its own tables, as far as is known. Never true of this node. */
   boolean includes(Member member) {
     Timeout leftOut = node(member).leftOut;
-    return (leftOut == null || leftOut.isExpired())
-        && !member.equals(cluster.members().self())
-        && cluster.catalog().image().activeVersion().isAtLeast(ClusterVersion.V0_5);
+    return (leftOut == null || leftOut.isExpired()) && !member.equals(cluster.members().self());
   }
 
   /** Runs an upload on one of a node's calls, and returns whether it has succeeded. */

@@ -242,11 +242,9 @@ final class RestoreJob {
       for (PlannedStore store : stores) {
         registered.add(register(restore, store));
       }
-      Optional<ErasureChange.Builder> use =
-          UsedTargets.use(before, repository.location(), node.members().self().nodeId());
-      if (use.isPresent()) {
-        var _ = applied(restore.persist(CatalogChange.newBuilder().setErasure(use.get())));
-      }
+      ErasureChange.Builder use =
+          UsedTargets.use(repository.location(), node.members().self().nodeId());
+      var _ = applied(restore.persist(CatalogChange.newBuilder().setErasure(use)));
       List<Erasure> ofCluster = node.catalog().erasures();
       List<Erasure> ofTarget = ErasureCopies.read(repository, ofCluster);
       List<Erasure> erased = Stream.concat(ofCluster.stream(), ofTarget.stream()).toList();

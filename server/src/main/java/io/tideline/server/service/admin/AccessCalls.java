@@ -54,8 +54,6 @@ import io.tideline.proto.v1.ListAccountsResponse;
 import io.tideline.proto.v1.ListIssuersRequest;
 import io.tideline.proto.v1.ListIssuersResponse;
 import io.tideline.proto.v1.NodeAccess;
-import io.tideline.proto.v1.Policy;
-import io.tideline.proto.v1.PolicyRule;
 import io.tideline.proto.v1.RevokeAccessKeyRequest;
 import io.tideline.proto.v1.RevokeTokenRequest;
 import io.tideline.proto.v1.RevokeUserRequest;
@@ -217,7 +215,6 @@ public final class AccessCalls {
   public Reply createAccessKey(CreateAccessKeyRequest request, CallContext context)
       throws Exception {
     AccessValidator.validate(request);
-    requireAccessKeys();
     MasterKey masterKey = sharedMasterKey();
     String id = AccessKeys.newId(new SecureRandom());
     context.permit().note("new_access_key_id", id);
@@ -273,12 +270,7 @@ public final class AccessCalls {
   public Reply revokeAccessKey(RevokeAccessKeyRequest request, CallContext context)
       throws Exception {
     AccessValidator.validateAccessKeyId(request.getAccessKeyId());
-    requireAccessKeys();
     return changed(AccessChange.newBuilder().setRevokeAccessKey(request.getAccessKeyId()), context);
-  }
-
-  private void requireAccessKeys() {
-    new VersionGate(catalog, stores).require(ClusterVersion.V0_4, "an access key");
   }
 
   public Reply check(CheckAccessRequest request, CallContext context) throws InterruptedException {
@@ -373,7 +365,6 @@ public final class AccessCalls {
   public Reply createIssuer(CreateIssuerRequest request, CallContext context) throws Exception {
     Issuer settled = IssuerValidator.settled(request);
     OpenNodeRules.requireSecured(members, "obey no issuer's policy");
-    requireActive(request.getPolicy());
     return issuerChanged(AccessChange.newBuilder().setCreateIssuer(settled), context);
   }
 
@@ -399,17 +390,7 @@ public final class AccessCalls {
   public Reply alterIssuer(AlterIssuerRequest request, CallContext context) throws Exception {
     AlterIssuer settled = IssuerValidator.settled(request);
     OpenNodeRules.requireSecured(members, "obey no issuer's policy");
-    requireActive(request.getPolicy());
     return issuerChanged(AccessChange.newBuilder().setAlterIssuer(settled), context);
-  }
-
-  private void requireActive(Policy policy) {
-    if (policy.getRulesList().stream().anyMatch(rule -> rule.getActionsCount() > 0)) {
-      new VersionGate(catalog, stores).require(ClusterVersion.V0_7, "a rule with actions");
-    }
-    if (policy.getRulesList().stream().anyMatch(PolicyRule::getReadCursors)) {
-      new VersionGate(catalog, stores).require(ClusterVersion.V0_4, "a rule with read_cursors");
-    }
   }
 
   public Reply dropIssuer(DropIssuerRequest request, CallContext context) throws Exception {

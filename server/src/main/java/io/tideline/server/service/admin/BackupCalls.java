@@ -65,7 +65,6 @@ public final class BackupCalls {
     if (!backups.ownTarget().equals(Optional.of(target))) {
       context.permit().requireAlso(Need.NEED_SECURE);
     }
-    gate.require(ClusterVersion.V0_3, "backup");
     RunningBackup backup;
     try {
       backup = backups.start(target);

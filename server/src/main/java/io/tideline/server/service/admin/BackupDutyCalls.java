@@ -5,7 +5,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.MethodDescriptor;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.BackupServiceGrpc;
 import io.tideline.proto.v1.DescribeBackupsRequest;
 import io.tideline.proto.v1.DescribeBackupsResponse;
@@ -22,7 +21,6 @@ import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.ErrorMapper;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
-import io.tideline.server.service.routing.VersionGate;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -31,7 +29,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.stream.Collectors;
 
 /** The calls about backups that any node takes, and that the node on duty decides. */
 public final class BackupDutyCalls {
@@ -44,7 +41,7 @@ public final class BackupDutyCalls {
           .thenComparing(view -> view.getTarget().isEmpty())
           .thenComparing(DescribeBackupsResponse::getNodeId);
 
-  /** A node that is behind, or of an earlier release, names too few stores. */
+  /** A node that is behind names too few stores. */
   private static final Comparator<DescribeBackupsResponse> BY_LAST_BACKUP =
       Comparator.comparingLong(DescribeBackupsResponse::getLastBackupMs)
           .thenComparingInt(DescribeBackupsResponse::getStoresNotInBackupCount);
@@ -53,19 +50,13 @@ public final class BackupDutyCalls {
   private final PeerCalls calls;
   private final BackupOverview overview;
   private final Backups backups;
-  private final VersionGate gate;
 
   public BackupDutyCalls(
-      Members members,
-      PeerCalls calls,
-      BackupOverview overview,
-      Backups backups,
-      VersionGate gate) {
+      Members members, PeerCalls calls, BackupOverview overview, Backups backups) {
     this.members = members;
     this.calls = calls;
     this.overview = overview;
     this.backups = backups;
-    this.gate = gate;
   }
 
   public Reply describe(DescribeBackupsRequest request, CallContext context)
@@ -99,7 +90,6 @@ public final class BackupDutyCalls {
 
   public Reply start(StartBackupRequest request, CallContext context)
       throws InterruptedException, InvalidProtocolBufferException {
-    gate.require(ClusterVersion.V0_3, "backup");
     if (context.isForwarded()) {
       return Reply.of(startHere());
     }
@@ -147,14 +137,11 @@ public final class BackupDutyCalls {
   }
 
   private static FailureException noTarget(DescribeBackupsResponse cluster) {
-    List<String> tooOld = cluster.getTooOldNodeIdsList();
     return notStarted(
         cluster.getSilentNodeIdsCount() == 0
             ? "no node has a backup.target; set one, and run 'tideline config reload'"
             : "no node that answers has a backup.target; there is no answer from "
-                + cluster.getSilentNodeIdsList().stream()
-                    .map(id -> tooOld.contains(id) ? id + " (its version is too old)" : id)
-                    .collect(Collectors.joining(", ")));
+                + String.join(", ", cluster.getSilentNodeIdsList()));
   }
 
   private static FailureException notStarted(String why) {

@@ -1,7 +1,6 @@
 package io.tideline.server.service.admin;
 
 import io.tideline.manager.CatalogImage;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.Home;
 import io.tideline.manager.ReplicaMove;
 import io.tideline.manager.balance.Plan;
@@ -24,7 +23,6 @@ import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -39,7 +37,6 @@ public final class BalanceCalls {
   /** More than node.zone allows; it bounds a change of the catalog. */
   private static final int ZONE_LENGTH_MAX = 256;
 
-  private final VersionGate versions;
   private final Catalog catalog;
   private final Controller controller;
   private final Members members;
@@ -49,7 +46,6 @@ public final class BalanceCalls {
   private final DiskMoveListing diskMoves;
 
   public BalanceCalls(
-      VersionGate versions,
       Catalog catalog,
       Controller controller,
       Members members,
@@ -57,7 +53,6 @@ public final class BalanceCalls {
       Stores stores,
       ClusterNodes cluster,
       DiskMoveListing diskMoves) {
-    this.versions = versions;
     this.catalog = catalog;
     this.controller = controller;
     this.members = members;
@@ -84,7 +79,6 @@ public final class BalanceCalls {
   }
 
   public Reply setHome(SetHomeRequest request, CallContext context) throws Exception {
-    versions.require(ClusterVersion.V0_6, "SetHome");
     FieldPath zones = FieldPath.of("zones");
     Check.range(
         zones, request.getZonesCount(), 0, Home.ZONES_MAX, "list only the zones that may lead");

@@ -109,9 +109,7 @@ public final class ConfigCalls {
   }
 
   private static String why(Broadcast.Failed<?> failed) {
-    return failed instanceof Broadcast.TooOld
-        ? "its version is too old to reload; restart it instead"
-        : "%s (%s); reload it later, unless it restarts"
-            .formatted(failed.why(), failed.status().getCode());
+    return "%s (%s); reload it later, unless it restarts"
+        .formatted(failed.why(), failed.status().getCode());
   }
 }

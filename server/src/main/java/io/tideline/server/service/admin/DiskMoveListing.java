@@ -39,15 +39,10 @@ public final class DiskMoveListing {
     List<PlannedMove> moves = new ArrayList<>(ofThisNode());
     asked.await().answers().values().stream()
         .flatMap(plan -> plan.getMovesList().stream())
-        .filter(DiskMoveListing::isWithinANode) // Version 0.2.0 answers with its whole plan.
         .forEach(moves::add);
     moves.sort(
         Comparator.comparingLong(PlannedMove::getPartitionId)
             .thenComparing(PlannedMove::getFromNodeId));
     return moves;
-  }
-
-  private static boolean isWithinANode(PlannedMove move) {
-    return !move.getToNodeId().isEmpty() && move.getToNodeId().equals(move.getFromNodeId());
   }
 }

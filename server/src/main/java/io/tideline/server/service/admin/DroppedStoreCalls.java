@@ -4,7 +4,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
 
 import io.tideline.manager.CatalogImage;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.RecoverStore;
 import io.tideline.proto.internal.v1.StoreState;
@@ -20,7 +19,6 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.StoreProtos;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.StoreValidator;
 import java.util.Optional;
 
@@ -30,18 +28,15 @@ public final class DroppedStoreCalls {
   private final Catalog catalog;
   private final Controller controller;
   private final Stores stores;
-  private final VersionGate gate;
 
   public DroppedStoreCalls(Catalog catalog, Controller controller, Stores stores) {
     this.catalog = catalog;
     this.controller = controller;
     this.stores = stores;
-    this.gate = new VersionGate(catalog, stores);
   }
 
   public Reply recover(RecoverStoreRequest request, CallContext context) throws Exception {
     StoreValidator.validate(request);
-    gate.require(ClusterVersion.V0_3, "store recover");
     stores.awaitCurrent();
     String name = request.getName();
     StoreDescriptor found = catalog.image().find(name).orElseThrow(() -> gone(name).toException());

@@ -35,7 +35,6 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.error.RequestIds;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.StoreValidator;
 import java.io.IOException;
@@ -62,13 +61,11 @@ public final class ErasureCalls {
 
   private final Catalog catalog;
   private final Stores stores;
-  private final VersionGate gate;
   private final Eraser eraser;
 
   public ErasureCalls(Catalog catalog, Stores stores, Eraser eraser) {
     this.catalog = catalog;
     this.stores = stores;
-    this.gate = new VersionGate(catalog, stores);
     this.eraser = eraser;
   }
 
@@ -87,9 +84,6 @@ public final class ErasureCalls {
   /** Has the catalog record the work before an erasure, so that it outlives this node. */
   public void open(OpenCleanup cleanup, CallContext context) throws Exception {
     ErasureImage known = catalog.image().erasures();
-    if (!catalog.image().activeVersion().isAtLeast(ClusterVersion.V0_6)) {
-      return;
-    }
     String requestId = cleanup.getLast().getRequestId();
     Optional<OpenCleanup> open = known.findCleanup(cleanup.getStoreId(), requestId);
     if (open.isPresent() && !open.get().getLast().equals(cleanup.getLast())) {
@@ -130,7 +124,6 @@ public final class ErasureCalls {
       List<Long> cleanedStoreIds, StoreDescriptor store, EraseRequest request, CallContext context)
       throws Exception {
     List<byte[]> keys = keys(request, store);
-    gate.require(ClusterVersion.V0_3, "erase");
     // A repetition must not write the keys into the catalog's log, which may be clean by now.
     Optional<Long> known =
         catalog.image().erasures().findRequest(store.storeId(), request.getRequestId());

@@ -217,9 +217,6 @@ public final class JobCalls {
     if (owner.status().getCode() == Status.Code.NOT_FOUND) {
       throw refusal(ERROR_REASON_JOB_NOT_FOUND, id, owner.why());
     }
-    if (owner instanceof Broadcast.TooOld) {
-      throw notFound(id, owner.node().nodeId() + " runs a version that lists no jobs");
-    }
   }
 
   private FailureException notFound(String id) {

@@ -89,7 +89,7 @@ public final class PartitionListing {
     if (request.getAllNodes()) {
       all.addAll(untold(partitionsOf(request, context), all, reply.getSilentNodeIdsList()));
     }
-    // The catalog, and what an older node tells unasked.
+    // The catalog is always told.
     all.removeIf(status -> !isAsked(request, status.getPartition().getPartitionId()));
     all.sort(
         Comparator.comparingLong((PartitionStatus s) -> s.getPartition().getPartitionId())

@@ -76,7 +76,6 @@ public final class RestoreCalls {
             ? restores.ownTarget()
             : BackupCalls.canonical(asked.getTarget());
     RestoreRequest request = RestoreValidator.settled(asked, target);
-    gate.require(ClusterVersion.V0_3, "restore");
     if (request.getReplace()) {
       gate.require(ClusterVersion.V0_8, "a restore that replaces stores");
     }

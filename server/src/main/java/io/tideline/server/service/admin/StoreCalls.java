@@ -53,6 +53,7 @@ import io.tideline.server.service.error.RequestIds;
 import io.tideline.server.service.routing.StoreProtos;
 import io.tideline.server.service.routing.Stores;
 import io.tideline.server.service.routing.VersionGate;
+import io.tideline.server.service.validate.Foldings;
 import io.tideline.server.service.validate.IndexSchemas;
 import io.tideline.server.service.validate.StorageRules;
 import io.tideline.server.service.validate.StoreValidator;
@@ -94,7 +95,6 @@ public final class StoreCalls {
   private final StoreProtos protos;
   private final ClusterNodes cluster;
   private final VersionGate gate;
-  private final StoredSchemas schemas;
   private final DeliveryRules deliveries;
   private final Leftovers leftovers;
   private final FeedMarks feeds;
@@ -117,7 +117,6 @@ public final class StoreCalls {
     this.protos = protos;
     this.cluster = cluster;
     this.gate = new VersionGate(catalog, stores);
-    this.schemas = new StoredSchemas(gate);
     this.deliveries = new DeliveryRules(catalog);
     this.leftovers = leftovers;
     this.feeds = feeds;
@@ -127,38 +126,18 @@ public final class StoreCalls {
   public Reply create(CreateStoreRequest request, CallContext context) throws Exception {
     Version01Guard.check(request);
     StoreValidator.validate(request);
-    if (!request.getOptions().getLoading().isEmpty()) {
-      gate.require(ClusterVersion.V0_3, "loading a store");
-    }
-    if (request.getOptions().getAnnotations().getValuesCount() > 0) {
-      gate.require(ClusterVersion.V0_4, "annotating a store");
-    }
     StoreOptions options =
-        schemas.of(settled(request.getOptions()), StoreOptions.getDefaultInstance());
+        Foldings.stored(settled(request.getOptions()), StoreOptions.getDefaultInstance());
     StoreValidator.validateReplicasFit(options.getReplicas(), catalog.placeable().size());
     if (options.getAuditAll() && options.getLoading().isEmpty()) { // A copy keeps its options.
       OpenNodeRules.requireSecured(members, NO_AUDIT);
     }
-    if (options.getTimeIds()) {
-      gate.require(ClusterVersion.V0_5, "time_ids");
-    }
     if (options.getColdAfterMs() > 0) {
-      gate.require(ClusterVersion.V0_5, "cold_after_ms");
       stores.awaitCurrent();
     }
     StorageRules.requireConsistent(options);
     requireDisks(options);
-    if (options.hasChanges()) {
-      gate.require(ClusterVersion.V0_5, "a change stream");
-    }
-    if (options.hasRules()) {
-      gate.require(ClusterVersion.V0_7, "rules");
-    }
-    if (options.getOwnedConsumers()) {
-      gate.require(ClusterVersion.V0_7, "owned_consumers");
-    }
     if (options.hasDelivery()) {
-      gate.require(ClusterVersion.V0_5, "delivery");
       stores.awaitCurrent();
       deliveries.requireSettable(
           request.getName(), request.getIdentifierSchemaList(), options, context);
@@ -274,23 +253,9 @@ public final class StoreCalls {
     Version01Guard.check(sent);
     AlterStoreRequest request = feeds.keepingMark(sent, catalog::find);
     StoreValidator.validate(request);
-    if (request.getUpdateFieldsList().contains("loading")) {
-      gate.require(ClusterVersion.V0_3, "loading a store");
-    }
-    if (request.getUpdateFieldsList().contains("annotations")) {
-      gate.require(ClusterVersion.V0_4, "annotating a store");
-    }
-    if (request.getUpdateFieldsList().contains("changes")) {
-      gate.require(ClusterVersion.V0_5, "a change stream");
-    }
-    if (request.getUpdateFieldsList().contains("cold_after_ms")) {
-      gate.require(ClusterVersion.V0_5, "cold_after_ms");
-    }
-    if (request.getUpdateFieldsList().contains("owned_consumers")) {
-      gate.require(ClusterVersion.V0_7, "owned_consumers");
-    }
-    if (request.getUpdateFieldsList().contains("rules")) {
-      gate.require(ClusterVersion.V0_7, "rules");
+    if (!request.getUpdateFieldsList().equals(List.of("replicas"))) {
+      // The floor lets the call in, because a lost member can be removed only with fewer replicas.
+      gate.require(ClusterVersion.FLOOR, "altering anything but replicas");
     }
     if (named(request).getAuditAll()) {
       OpenNodeRules.requireSecured(members, NO_AUDIT);
@@ -298,7 +263,7 @@ public final class StoreCalls {
     requireDeliveryFits(request, context);
     feeds.requireNoChat(request, context);
     StoreOptions indexes = presentIndexes(request);
-    StoreOptions options = schemas.of(settled(named(request)), indexes);
+    StoreOptions options = Foldings.stored(settled(named(request)), indexes);
     catalog
         .find(request.getName())
         .ifPresent(store -> IndexSchemas.validateIdentifiers(options, store.schema().size()));
@@ -323,19 +288,17 @@ public final class StoreCalls {
     if (options.hasChanges()) {
       alter.getOptionsBuilder().getChangesBuilder().setAlteredTimeMs(clock.millis());
     }
-    if (!request.getRequestId().isEmpty() && gate.isActive(ClusterVersion.V0_5)) {
-      alter.setRequestId(request.getRequestId());
-    }
+    alter.setRequestId(request.getRequestId());
     if (request.hasExpectedAnnotations()) {
       alter.setExpectedAnnotations(settled(request.getExpectedAnnotations()));
     }
     if (request.hasExpectedMessageIndex()) {
       alter.setExpectedMessageIndex(
-          schemas.of(request.getExpectedMessageIndex(), indexes.getMessageIndex()));
+          Foldings.stored(request.getExpectedMessageIndex(), indexes.getMessageIndex()));
     }
     if (request.hasExpectedMetaIndex()) {
       alter.setExpectedMetaIndex(
-          schemas.of(request.getExpectedMetaIndex(), indexes.getMetaIndex()));
+          Foldings.stored(request.getExpectedMetaIndex(), indexes.getMetaIndex()));
     }
     StoreDescriptor store = change(controller.alterStore(alter.build()), request, context);
     return Reply.of(AlterStoreResponse.newBuilder().setStore(StoreProtos.store(store)).build());
@@ -345,9 +308,7 @@ public final class StoreCalls {
       throws Exception {
     boolean isDeliveryNew = request.getUpdateFieldsList().contains("delivery");
     boolean isTtlNew = request.getUpdateFieldsList().contains("ttl_ms");
-    if (isDeliveryNew) {
-      gate.require(ClusterVersion.V0_5, "delivery");
-    } else if (!isTtlNew) {
+    if (!isDeliveryNew && !isTtlNew) {
       return;
     }
     stores.awaitCurrent();

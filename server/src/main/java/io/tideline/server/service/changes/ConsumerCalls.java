@@ -141,8 +141,7 @@ public final class ConsumerCalls {
             owned(before, request.getAccount()),
             request,
             Ranges.boundaries(stores.require(request.getStore(), context)),
-            clock.millis(),
-            versions.isActiveHere(ClusterVersion.V0_6));
+            clock.millis());
     Check.bytes(
         FieldPath.of("shares"),
         outcome.state().getSerializedSize(),
@@ -256,7 +255,6 @@ public final class ConsumerCalls {
   public Reply alter(AlterConsumerRequest request, CallContext context) throws Exception {
     StoreDescriptor store = stores.require(request.getStore(), context);
     ChangeValidator.validate(request, store.schema());
-    versions.require(ClusterVersion.V0_6, "AlterConsumer");
     PartitionDescriptor placed = store.partitions().getFirst();
     return forwarding.isElsewhere(placed, context)
         ? forwarding.write(placed, ConsumerServiceGrpc.getAlterConsumerMethod(), request, context)

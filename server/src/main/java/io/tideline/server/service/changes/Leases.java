@@ -48,7 +48,6 @@ final class Leases {
 
   private final ConsumerState before;
   private final long nowMillis;
-  private final boolean keepsTrouble;
   private final Map<String, Long> busySince;
   private final String worker;
   private final Map<String, Long> workers;
@@ -56,10 +55,9 @@ final class Leases {
   private List<ConsumerShare.Builder> shares;
   private long lastLeaseId;
 
-  private Leases(ConsumerState state, String worker, long nowMillis, boolean keepsTrouble) {
+  private Leases(ConsumerState state, String worker, long nowMillis) {
     this.before = state;
     this.nowMillis = nowMillis;
-    this.keepsTrouble = keepsTrouble;
     this.busySince = new TreeMap<>(state.getBusySinceMsMap());
     this.worker = worker;
     this.workers = new TreeMap<>(state.getWorkersMap());
@@ -77,15 +75,13 @@ final class Leases {
 
   /**
    * @param boundaries of the store's partitions
-   * @param keepsTrouble whether the cluster's version has room for failures and busy workers
    */
   static Outcome apply(
       ConsumerState state,
       LeaseSharesRequest request,
       NavigableSet<ByteString> boundaries,
-      long nowMillis,
-      boolean keepsTrouble) {
-    Leases leases = new Leases(state, request.getWorker(), nowMillis, keepsTrouble);
+      long nowMillis) {
+    Leases leases = new Leases(state, request.getWorker(), nowMillis);
     for (int i = 0; i < request.getSharesCount(); i++) {
       leases.commit(FieldPath.of("shares").index(i).field("position"), request.getShares(i));
     }
@@ -120,7 +116,7 @@ final class Leases {
     if (hasMoved) {
       busySince.remove(worker);
     }
-    if (handled.hasFailure() && keepsTrouble) {
+    if (handled.hasFailure()) {
       HandlerFailure told = handled.getFailure();
       long sinceMillis = share.hasFailure() ? share.getFailure().getSinceMs() : nowMillis;
       share.setFailure(
@@ -135,7 +131,7 @@ final class Leases {
   }
 
   private void noteBusy(boolean isBusy) {
-    if (isBusy && keepsTrouble) {
+    if (isBusy) {
       busySince.putIfAbsent(worker, nowMillis);
     } else {
       busySince.remove(worker);

@@ -4,7 +4,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
 import com.google.protobuf.ByteString;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.OwnIds;
 import io.tideline.proto.internal.v1.ReadUserIndexRequest;
@@ -22,12 +21,10 @@ import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.ConversationValidator;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 
@@ -53,19 +50,13 @@ public final class ConversationCalls {
   private final Stores stores;
   private final Forwarding forwarding;
   private final Summaries summaries;
-  private final VersionGate versions;
   private final InstantSource clock;
 
   public ConversationCalls(
-      Stores stores,
-      Forwarding forwarding,
-      Summaries summaries,
-      VersionGate versions,
-      InstantSource clock) {
+      Stores stores, Forwarding forwarding, Summaries summaries, InstantSource clock) {
     this.stores = stores;
     this.forwarding = forwarding;
     this.summaries = summaries;
-    this.versions = versions;
     this.clock = clock;
   }
 
@@ -124,7 +115,6 @@ public final class ConversationCalls {
         isFromInbox
             && !request.hasMessageFilter()
             && request.getCountsCount() == 0
-            && all.conversations().facts().getClusterVersion() >= ClusterVersion.V0_7.number()
             && indexes.areComplete(all.conversations(), context);
     if (takesPreviews) {
       // The inbox's leader lacks only the read index of the memberships, if it follows those.
@@ -158,14 +148,7 @@ public final class ConversationCalls {
       Summaries.Reader reader,
       CallContext context)
       throws Exception {
-    if (request.getCountsCount() > 0) {
-      versions.require(ClusterVersion.V0_6, "counts");
-    }
-    // Until then, the next page may be asked of a node that cannot keep the order.
-    OptionalLong begunMillis =
-        versions.isActiveHere(ClusterVersion.V0_5)
-            ? OptionalLong.of(clock.millis())
-            : OptionalLong.empty();
+    long begunMillis = clock.millis();
     context.failsByRow();
     while (true) {
       StoreDescriptor store = stores.require(request.getStore(), context);

@@ -202,8 +202,7 @@ final class Page {
    * @param end with the fields that are not the page's own
    * @param begunMillis as in {@link PageToken#next}
    */
-  Reply toReply(
-      ListConversationsResponse.Builder end, OptionalLong begunMillis, CallContext context)
+  Reply toReply(ListConversationsResponse.Builder end, long begunMillis, CallContext context)
       throws IOException {
     if (next != null) {
       List<Position> positions = rows.stream().map(Row::position).toList();

@@ -11,7 +11,6 @@ import io.tideline.server.service.error.FieldPath;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 
 /**
  * Where a page begins, and in which order. A new message moves a timeline to the top, which a
@@ -37,7 +36,7 @@ record PageToken(Position start, long orderMillis, List<Long> listed) {
   /** Keeps a token below 300 bytes, beside its identifier. */
   private static final int LISTED_MAX = 32;
 
-  /** All that nodes before 0.5 read. Other listings have 1, so their tokens are refused. */
+  /** Other listings have 1, so their tokens are refused. */
   private static final byte PRESENT_ORDER = 2;
 
   private static final byte KEPT_ORDER = 3;
@@ -80,16 +79,16 @@ record PageToken(Position start, long orderMillis, List<Long> listed) {
    * The token of the page after this one.
    *
    * @param rows of this page
-   * @param begunMillis when this page was begun; empty if the order cannot be kept
+   * @param begunMillis when this page was begun
    */
-  PageToken next(List<Position> rows, Position next, OptionalLong begunMillis) {
-    if (start.compareTo(Position.FIRST) != 0 || begunMillis.isEmpty()) {
+  PageToken next(List<Position> rows, Position next, long begunMillis) {
+    if (start.compareTo(Position.FIRST) != 0) {
       return new PageToken(next, orderMillis, listed);
     }
     Position below = rows.size() > LISTED_MAX ? rows.get(LISTED_MAX) : next;
     return new PageToken(
         next,
-        Math.min(below.timeMillis(), begunMillis.getAsLong()),
+        Math.min(below.timeMillis(), begunMillis),
         rows.stream().limit(LISTED_MAX).map(row -> fingerprint(row.key())).toList());
   }
 

@@ -5,7 +5,6 @@ import com.google.common.hash.HashCode;
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.Hint;
 import io.tideline.proto.internal.v1.InboxMark;
@@ -147,8 +146,7 @@ public record UserIndexes(
 
   /** Whether indexes and membership records lack nothing but what is still being delivered. */
   public boolean areComplete(StoreDescriptor conversations, CallContext context) throws Exception {
-    return conversations.facts().getClusterVersion() >= ClusterVersion.V0_6.number()
-        && MemberStatus.decidesIn(conversations.options())
+    return MemberStatus.decidesIn(conversations.options())
         && repairs.isRepaired(conversations, context);
   }
 

@@ -2,7 +2,6 @@ package io.tideline.server.service.local;
 
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.Store;
 import io.tideline.server.service.error.FailureException;
 import java.util.List;
@@ -69,9 +68,6 @@ public interface LocalCalls {
    * @throws FailureException if the node has none to spare
    */
   void reserve(long bytes);
-
-  /** By what this node has heard so far. */
-  boolean isActive(ClusterVersion version);
 
   /** Until the request's deadline; 0 once it has passed, or the caller has gone. */
   long remainingMillis();

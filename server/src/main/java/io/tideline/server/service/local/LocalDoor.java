@@ -7,7 +7,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.Store;
 import io.tideline.server.access.Caller;
@@ -89,10 +88,6 @@ public final class LocalDoor {
       @Nullable String traceparent) {
     return new LocalRequest(
         this, caller, remote, deadline, traceparent == null ? null : Trace.parse(traceparent));
-  }
-
-  boolean isActive(ClusterVersion version) {
-    return catalog.image().activeVersion().isAtLeast(version);
   }
 
   Method method(MethodDescriptor<?, ?> method) {

@@ -6,7 +6,6 @@ import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.v1.DescribeStoreRequest;
 import io.tideline.proto.v1.Store;
 import io.tideline.proto.v1.StoreServiceGrpc;
@@ -110,11 +109,6 @@ public final class LocalRequest implements LocalCalls, AutoCloseable {
   @Override
   public void reserve(long bytes) {
     whole.reserve(bytes);
-  }
-
-  @Override
-  public boolean isActive(ClusterVersion version) {
-    return door.isActive(version);
   }
 
   @Override
@@ -252,11 +246,6 @@ public final class LocalRequest implements LocalCalls, AutoCloseable {
     @Override
     public void reserve(long bytes) {
       held.reserve(bytes);
-    }
-
-    @Override
-    public boolean isActive(ClusterVersion version) {
-      return door.isActive(version);
     }
 
     @Override

@@ -76,30 +76,7 @@ public final class NodeReports {
   }
 
   private CompletableFuture<NodeReport> ask(Member member) {
-    return peers
-        .health(member)
-        .thenApply(NodeReport::of)
-        .exceptionallyCompose(
-            error ->
-                Broadcast.failure(member, error) instanceof Broadcast.TooOld
-                    ? askEarlierRelease(member)
-                    : CompletableFuture.failedFuture(error));
-  }
-
-  private CompletableFuture<NodeReport> askEarlierRelease(Member member) {
-    return peers
-        .describe(member)
-        .thenCombine(
-            peers.status(member),
-            (node, status) ->
-                NodeReport.health(node)
-                    .setVersion(status.getVersion())
-                    .setStartTimeMs(status.getStartTimeMs())
-                    .build())
-        .thenCombine(
-            peers.replicas(member, ""),
-            (node, replicas) ->
-                new NodeReport(node, replicas.stream().map(NodeReport::state).toList(), List.of()));
+    return peers.health(member).thenApply(NodeReport::of);
   }
 
   NodeReport own() {

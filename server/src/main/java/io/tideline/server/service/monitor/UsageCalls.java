@@ -143,11 +143,7 @@ public final class UsageCalls {
     if (part.getLeaderCount() == 0) {
       return;
     }
-    if (part.hasFiles() && (total.hasFiles() || total.getLeaderCount() == 0)) {
-      add(total.getFilesBuilder(), part.getFiles());
-    } else {
-      total.clearFiles(); // An older node has not told its share.
-    }
+    add(total.getFilesBuilder(), part.getFiles());
     total
         .setLeaderCount(total.getLeaderCount() + part.getLeaderCount())
         .setBytes(total.getBytes() + part.getBytes())

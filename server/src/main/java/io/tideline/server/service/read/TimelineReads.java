@@ -11,7 +11,6 @@ import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.Coverage;
 import io.tideline.proto.v1.CoverageStatus;
 import io.tideline.proto.v1.Entry;
-import io.tideline.proto.v1.EntryKind;
 import io.tideline.proto.v1.GetRequest;
 import io.tideline.proto.v1.GetResponse;
 import io.tideline.proto.v1.ScanDirection;
@@ -46,13 +45,11 @@ public final class TimelineReads {
   private static final FieldPath TO = FieldPath.of("to_sequence_id");
 
   private final Stores stores;
-  private final Forwarding forwarding;
   private final PartitionReads partitions;
   private final TimelineValidator validator;
 
   public TimelineReads(Stores stores, Forwarding forwarding, TimelineValidator validator) {
     this.stores = stores;
-    this.forwarding = forwarding;
     this.partitions = new PartitionReads(stores, forwarding);
     this.validator = validator;
   }
@@ -142,17 +139,6 @@ public final class TimelineReads {
     byte[] key =
         Identifiers.encode(TIMELINE, request.hasTimeline(), request.getTimeline(), store.schema());
     validateBounds(request, mode);
-    if (request.getMessagesOnly() && forwarding.isElsewhere(store.partitionOf(key), context)) {
-      var _ = stores.route(store, key, request.getRoute());
-      ScanResponse there =
-          forwarding.read(
-              store.partitionOf(key),
-              TimelineServiceGrpc.getScanMethod(),
-              request,
-              ScanResponse.parser(),
-              context);
-      return Reply.of(withoutChanges(there), context);
-    }
     return partitions.encoded(
         store,
         key,
@@ -189,15 +175,6 @@ public final class TimelineReads {
               .build());
       return reply.toReply();
     }
-  }
-
-  /** The node that has answered may be older than 0.5. */
-  private static ScanResponse withoutChanges(ScanResponse page) {
-    ScanResponse.Builder messages = page.toBuilder().clearEntries().setMessagesOnly(true);
-    page.getEntriesList().stream()
-        .filter(entry -> entry.getKind() == EntryKind.ENTRY_KIND_MESSAGE)
-        .forEach(messages::addEntries);
-    return messages.build();
   }
 
   public static void validateBounds(ScanRequest request, SequenceMode mode) {

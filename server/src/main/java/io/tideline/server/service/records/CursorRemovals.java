@@ -6,7 +6,6 @@ import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.CursorServiceGrpc;
@@ -26,7 +25,6 @@ import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.ManyTimelines;
 import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.routing.WriteScatter;
 import io.tideline.server.service.validate.CursorValidator;
 import java.io.IOException;
@@ -61,19 +59,16 @@ public final class CursorRemovals {
 
   private final Stores stores;
   private final Forwarding forwarding;
-  private final VersionGate versions;
 
-  public CursorRemovals(Stores stores, Forwarding forwarding, VersionGate versions) {
+  public CursorRemovals(Stores stores, Forwarding forwarding) {
     this.stores = stores;
     this.forwarding = forwarding;
-    this.versions = versions;
   }
 
   public Reply remove(RemoveCursorsRequest request, CallContext context) throws Exception {
     CursorValidator.validate(request);
     byte[] start = startOf(request.getPageToken());
     StoreDescriptor store = stores.require(request.getStore(), context);
-    versions.require(ClusterVersion.V0_5, "removing cursors");
     Set<byte[]> timelines = new TreeSet<>(Arrays::compareUnsigned);
     if (!request.getAllTimelines()) {
       timelines.addAll(

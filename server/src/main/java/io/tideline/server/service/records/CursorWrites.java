@@ -4,7 +4,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.collect.Lists;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.CommitCursorsRequest;
 import io.tideline.proto.v1.CommitCursorsResponse;
@@ -20,7 +19,6 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.ManyTimelines;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.routing.WriteScatter;
 import io.tideline.server.service.validate.CursorValidator;
 import io.tideline.server.service.validate.Identifiers;
@@ -34,11 +32,9 @@ public final class CursorWrites {
   private static final FieldPath CURSORS = FieldPath.of("cursors");
 
   private final Stores stores;
-  private final VersionGate versions;
 
-  public CursorWrites(Stores stores, VersionGate versions) {
+  public CursorWrites(Stores stores) {
     this.stores = stores;
-    this.versions = versions;
   }
 
   public Reply commit(CommitCursorsRequest request, CallContext context) throws Exception {
@@ -48,11 +44,7 @@ public final class CursorWrites {
   public Write<Reply> planCommit(CommitCursorsRequest request, CallContext context) {
     CursorValidator.validate(request);
     StoreDescriptor store = stores.requireWritable(request.getStore(), context);
-    // Before that version no cursor can have been set.
-    long age =
-        request.getRetryAgeMs() > 0 && versions.isActiveHere(ClusterVersion.V0_4)
-            ? request.getRetryAgeMs()
-            : 0;
+    long age = Math.max(0, request.getRetryAgeMs());
     return plan(
         store,
         request.getCursorsList(),
@@ -67,7 +59,6 @@ public final class CursorWrites {
   public Write<Reply> planSet(SetCursorsRequest request, CallContext context) {
     CursorValidator.validate(request);
     StoreDescriptor store = stores.requireWritable(request.getStore(), context);
-    versions.require(ClusterVersion.V0_4, "setting a cursor");
     byte[] requestId = request.getRequestIdBytes().toByteArray();
     return plan(
         store,

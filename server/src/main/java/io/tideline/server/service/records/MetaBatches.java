@@ -2,7 +2,6 @@ package io.tideline.server.service.records;
 
 import com.google.common.collect.Iterables;
 import io.tideline.lsm.ReadView;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.BatchGetMetaRequest;
 import io.tideline.proto.v1.BatchGetMetaResponse;
@@ -31,7 +30,6 @@ import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.ManyTimelines;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.routing.WriteScatter;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.MetaValidator;
@@ -58,20 +56,14 @@ public final class MetaBatches {
 
   private final Stores stores;
   private final Forwarding forwarding;
-  private final VersionGate versions;
   private final MetaValidator validator;
   private final MembershipWrites memberships;
 
   public MetaBatches(
-      Stores stores,
-      Forwarding forwarding,
-      VersionGate versions,
-      MetaValidator validator,
-      MembershipWrites memberships) {
+      Stores stores, Forwarding forwarding, MetaValidator validator, MembershipWrites memberships) {
     this.memberships = memberships;
     this.stores = stores;
     this.forwarding = forwarding;
-    this.versions = versions;
     this.validator = validator;
   }
 
@@ -79,9 +71,6 @@ public final class MetaBatches {
     validator.validate(request);
     StoreDescriptor store = stores.requireWritable(request.getStore(), context);
     byte[] requestId = request.getRequestIdBytes().toByteArray();
-    if (requestId.length > 0) {
-      versions.require(ClusterVersion.V0_4, "a batch of meta with a request_id");
-    }
     // Now, for no want of memory may hide what was written.
     context.reserve((long) Limits.RESULT_BYTES * request.getItemsCount());
     List<Command.PutMeta> puts = new ArrayList<>(request.getItemsCount());

@@ -155,7 +155,6 @@ public final class MetaCalls {
     validator.validate(sent);
     UpdateMetaRequest request = sent;
     if (isAppliedInLog(sent)) {
-      operations.requireActive();
       if (sent.hasMode()) {
         OperationWrites.requireRights(
             sent.getStore(),

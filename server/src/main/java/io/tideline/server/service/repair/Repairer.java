@@ -107,6 +107,9 @@ public final class Repairer implements AutoCloseable {
   }
 
   private void poll() throws InterruptedException {
+    if (catalog.image().activeVersion().isBelowFloor()) {
+      return;
+    }
     Set<Key> due = new HashSet<>();
     for (StoreDescriptor conversations : catalog.image().stores()) {
       Optional<RepairOrder> order = RepairOrder.of(conversations, catalog);

@@ -6,7 +6,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVERTED_RANGE;
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.CoverageStatus;
@@ -143,12 +142,6 @@ public final class Listing<T> {
 
   public Page<T> fill(Stores stores, Forwarding forwarding) throws Exception {
     KeyRange range = range(asked, store);
-    if (asked.isBackward() || isPartial(asked.start()) || isPartial(asked.end())) {
-      stores
-          .versions()
-          .require(
-              ClusterVersion.V0_4, "a listing backward, or with a part of an identifier as bound");
-    }
     Reads reads = new Reads(asked.read(), context);
     List<PartitionDescriptor> partitions = new ArrayList<>();
     for (PartitionDescriptor partition : store.partitions()) {
@@ -253,10 +246,6 @@ public final class Listing<T> {
   private ByteString token(byte[] at) {
     byte direction = asked.isBackward() ? TOKEN_BACKWARD : TOKEN_FORWARD;
     return ByteString.copyFrom(new byte[] {direction}).concat(ByteString.copyFrom(at));
-  }
-
-  private boolean isPartial(@Nullable TimelineId bound) {
-    return bound != null && bound.getFieldsCount() < store.schema().size();
   }
 
   private static KeyRange range(Asked asked, StoreDescriptor store) {

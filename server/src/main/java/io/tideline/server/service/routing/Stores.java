@@ -9,7 +9,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_STORE_NOT_FOUND;
 
 import io.tideline.lsm.MemoryOnly;
 import io.tideline.manager.CatalogImage;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.StoreState;
@@ -21,7 +20,6 @@ import io.tideline.server.catalog.LocalReplicas;
 import io.tideline.server.catalog.Router;
 import io.tideline.server.cluster.Members;
 import io.tideline.server.command.delivery.MemberStatus;
-import io.tideline.server.identifier.IdentifierCodec;
 import io.tideline.server.partition.PartitionFailure;
 import io.tideline.server.replica.Partition;
 import io.tideline.server.service.call.CallContext;
@@ -193,10 +191,7 @@ public final class Stores {
       guards = known;
     }
     return Optional.ofNullable(known.byName().get(store.name()))
-        .filter(
-            one ->
-                store.schema().size() == one.schema().size() + 1
-                    && versions().isActive(ClusterVersion.V0_6));
+        .filter(one -> store.schema().size() == one.schema().size() + 1);
   }
 
   private StoreDescriptor requireTarget(StoreDescriptor conversations, String name) {
@@ -301,17 +296,9 @@ public final class Stores {
 
   /** The partition of a timeline; refuses if it is this node's alone and cannot be used. */
   public Partition route(StoreDescriptor store, byte[] timeline) {
-    requireReadableByAll(timeline);
     return router
         .route(store, timeline)
         .orElseThrow(() -> unavailable(store, store.partitionOf(timeline)).toException());
-  }
-
-  /** Nodes of 0.6 could store the longest identifiers, but not decode them. */
-  void requireReadableByAll(byte[] timeline) {
-    if (timeline.length > IdentifierCodec.USUAL_BYTES_MAX) {
-      versions().require(ClusterVersion.V0_7, "an identifier of more than 4096 bytes");
-    }
   }
 
   /** A partition of a store. */
@@ -322,10 +309,6 @@ public final class Stores {
   /** Empty unless it has a replica that runs here. */
   Optional<Partition> findPartition(PartitionDescriptor descriptor) {
     return router.route(descriptor);
-  }
-
-  VersionGate versions() {
-    return new VersionGate(catalog, this);
   }
 
   private Failure unavailable(StoreDescriptor store, PartitionDescriptor descriptor) {

@@ -105,7 +105,6 @@ public final class WriteScatter<T> {
 
   /** Adds the next item; refuses the call if its hint is stale. */
   public void add(StoreDescriptor store, byte[] timeline, T item) {
-    stores.requireReadableByAll(timeline);
     PartitionDescriptor descriptor = store.partitionOf(timeline);
     Group<T> group = groups.get(descriptor.partitionId());
     if (group == null) {

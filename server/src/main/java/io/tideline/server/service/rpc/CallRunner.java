@@ -9,6 +9,7 @@ import io.grpc.Deadline;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.ServerCallHandler;
+import io.tideline.server.access.MethodRule;
 import io.tideline.server.access.Permit;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.cluster.PeerCalls;
@@ -28,9 +29,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +57,7 @@ public final class CallRunner {
   private final RpcMetrics metrics;
   private final SlowLog slowLog;
   private final LongSupplier waitMillisMax;
+  private final Supplier<Optional<String>> belowFloor;
   private final MonotonicClock monotonic;
   private final UntakenBytes untakenBytes;
   private final LongAdder answeredAtOnce = new LongAdder();
@@ -69,6 +73,7 @@ public final class CallRunner {
   /**
    * @param waitMillisMax longest wait of a call for a partition
    * @param networkBytes Netty's memory
+   * @param belowFloor as {@link io.tideline.server.catalog.VersionFloor#obstacle}
    */
   public CallRunner(
       CallMemory memory,
@@ -76,7 +81,9 @@ public final class CallRunner {
       SlowLog slowLog,
       LongSupplier waitMillisMax,
       long networkBytes,
+      Supplier<Optional<String>> belowFloor,
       MonotonicClock monotonic) {
+    this.belowFloor = belowFloor;
     this.monotonic = monotonic;
     this.rightOfWay =
         new RightOfWay(
@@ -256,14 +263,33 @@ public final class CallRunner {
     return request;
   }
 
-  /** Takes the memory of a request's bytes, or refuses its call. */
-  void admit(byte[] bytes, CallContext context) {
+  /**
+   * Takes the memory of a request's bytes, or refuses its call. The calls of every port pass here.
+   *
+   * @param isAdministration as {@link MethodRule#isAdministration}
+   */
+  void admit(byte[] bytes, boolean isAdministration, CallContext context) {
     requireServing();
+    if (!isAdministration) {
+      requireFloor();
+    }
     if (bytes.length > Limits.REQUEST_BYTES_MAX) {
       throw InboundBudget.tooLarge().toException();
     }
     // The bytes themselves, and after them the keys and commands that are made of the objects.
     context.reserve(Math.max(CallMemory.CALL_BYTES_MIN, bytes.length));
+  }
+
+  /**
+   * Clients retry this refusal, because the version rises by itself and older nodes still serve.
+   */
+  private void requireFloor() {
+    Optional<String> obstacle = belowFloor.get();
+    if (obstacle.isPresent()) {
+      throw Failure.of(ERROR_REASON_PARTITION_UNAVAILABLE, "this node " + obstacle.get())
+          .withRetryAfterMillis(START_RETRY_MILLIS)
+          .toException();
+    }
   }
 
   /** Reads a request that was admitted. A large one waits for its turn. */
@@ -274,7 +300,7 @@ public final class CallRunner {
   }
 
   <Q> ServerCallHandler<InputStream, InputStream> streaming(
-      String method, RequestReader<Q> reader, StreamHandler<Q> handler) {
+      MethodRule method, RequestReader<Q> reader, StreamHandler<Q> handler) {
     return (call, headers) -> {
       call.request(2);
       Permit permit = AccessGuard.permit();

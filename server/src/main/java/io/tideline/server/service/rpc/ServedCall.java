@@ -91,7 +91,7 @@ public final class ServedCall<Q> {
    */
   public void admit(byte[] bytes) {
     requestBytes = bytes.length;
-    runner.admit(bytes, context);
+    runner.admit(bytes, method.isAdministration(), context);
     wire = bytes;
     context.claim(runner.rightOfWay());
   }

@@ -128,7 +128,7 @@ public final class ServiceTable {
             (context.isOfAUser() ? forUsers : handler).open(request, context, out);
     handlers.put(
         method.getFullMethodName(),
-        runner.streaming(MethodRule.of(method).name(), reader(method), either));
+        runner.streaming(MethodRule.of(method), reader(method), either));
     return this;
   }
 

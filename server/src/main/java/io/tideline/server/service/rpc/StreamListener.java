@@ -6,6 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.tideline.server.access.MethodRule;
 import io.tideline.server.access.Permit;
 import io.tideline.server.cluster.PeerCalls;
 import io.tideline.server.metrics.RpcMetrics;
@@ -34,6 +35,7 @@ final class StreamListener<Q> extends ServerCall.Listener<InputStream> implement
   private final RpcMetrics.Call measured;
   private final Permit permit;
   private final boolean forwarded;
+  private final boolean isAdministration;
   private final InboundBudget.Arriving arriving =
       Objects.requireNonNull(InboundBudget.current(), "the server has no InboundBudget");
   private final AtomicLong sentBytes = new AtomicLong();
@@ -57,7 +59,7 @@ final class StreamListener<Q> extends ServerCall.Listener<InputStream> implement
   StreamListener(
       CallRunner runner,
       UntakenBytes untakenBytes,
-      String method,
+      MethodRule method,
       RequestReader<Q> reader,
       StreamHandler<Q> handler,
       ServerCall<InputStream, InputStream> call,
@@ -70,7 +72,8 @@ final class StreamListener<Q> extends ServerCall.Listener<InputStream> implement
     this.handler = handler;
     this.call = call;
     this.forwarded = forwarded;
-    this.measured = runner.measure(method);
+    this.isAdministration = method.isAdministration();
+    this.measured = runner.measure(method.name());
   }
 
   /** From now on the budget for arriving requests can refuse the call. */
@@ -103,7 +106,7 @@ final class StreamListener<Q> extends ServerCall.Listener<InputStream> implement
     CallContext context = newContext(Context.current().getDeadline());
     try {
       byte[] bytes = CallRunner.requireOne(request, tooManyRequests);
-      runner.admit(bytes, context);
+      runner.admit(bytes, isAdministration, context);
       arriving.release();
       stream = handler.open(CallRunner.parse(reader, bytes, context), context, this);
       sendHeadersOnce();

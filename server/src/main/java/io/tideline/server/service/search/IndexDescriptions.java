@@ -108,10 +108,7 @@ public final class IndexDescriptions {
     others.answers().values().forEach(answer -> replicas.addAll(answer.getReplicasList()));
     for (Broadcast.Failed<?> failed : others.failures()) {
       silent.put(
-          failed.node().nodeId(),
-          failed instanceof Broadcast.TooOld
-              ? failed.why()
-              : String.valueOf(failed.status().asException().getMessage()));
+          failed.node().nodeId(), String.valueOf(failed.status().asException().getMessage()));
     }
     Map<Place, IndexReplica> told = new HashMap<>();
     replicas.forEach(

@@ -9,7 +9,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_MANY;
 
 import com.google.protobuf.ByteString;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.GroupsPlan;
 import io.tideline.proto.internal.v1.HitsPlan;
@@ -19,7 +18,6 @@ import io.tideline.proto.internal.v1.SearchPlan;
 import io.tideline.proto.internal.v1.SortValue;
 import io.tideline.proto.internal.v1.TimelineSight;
 import io.tideline.proto.v1.AggregateRequest;
-import io.tideline.proto.v1.BoolQuery;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.IndexKind;
@@ -54,7 +52,6 @@ import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.error.Texts;
 import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.FilterValidator;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.IndexSchemas;
@@ -103,13 +100,10 @@ public final class SearchCalls {
   }
 
   private final Stores stores;
-  private final VersionGate gate;
   private final ScatterSearch.Ways ways;
   private final MembershipWalks memberships;
 
-  public SearchCalls(
-      Stores stores, VersionGate gate, ScatterSearch.Ways ways, MembershipWalks memberships) {
-    this.gate = gate;
+  public SearchCalls(Stores stores, ScatterSearch.Ways ways, MembershipWalks memberships) {
     this.stores = stores;
     this.ways = ways;
     this.memberships = memberships;
@@ -149,7 +143,7 @@ public final class SearchCalls {
     if (MemberStatus.decidesIn(all.conversations().options())) {
       round.member = ByteString.copyFrom(encoded);
     }
-    boolean rostersDecide = !round.member.isEmpty() && gate.isActiveHere(ClusterVersion.V0_6);
+    boolean rostersDecide = !round.member.isEmpty();
     GuessedScope guessed =
         rostersDecide && memberships.needsBarrierHere(all, encoded, context)
             ? round.guess(all, user, context)
@@ -241,8 +235,6 @@ public final class SearchCalls {
 
   private Reply answer(Asked asked, Search search, CallContext context) throws Exception {
     context.mayTakeLong();
-    requireVersions(asked.query(), asked, context);
-    requireVersions(asked.scope().getMeta().getQuery(), asked, context);
     boolean isCurrent = false;
     while (true) {
       long left = context.millisLeft();
@@ -267,39 +259,6 @@ public final class SearchCalls {
     }
   }
 
-  /** An older replica would ignore a new option, and take a new query for one that finds all. */
-  private void requireVersions(Query query, Asked asked, CallContext context) {
-    if (query.hasSearchBox()) {
-      require(ClusterVersion.V0_3, "a search_box query", asked, context);
-    } else if (query.hasGeoPolygon()) {
-      require(ClusterVersion.V0_4, "a geo_polygon query", asked, context);
-    } else if (query.getMatch().getInnerWords()) {
-      require(ClusterVersion.V0_5, "a match query with inner_words", asked, context);
-    } else if (query.getMatch().getEachWord()) {
-      require(ClusterVersion.V0_4, "a match query with each_word", asked, context);
-    } else if (query.getTerms().getWords()) {
-      require(ClusterVersion.V0_4, "a terms query with words", asked, context);
-    } else if (query.getWildcard().getAllowScan()) {
-      require(ClusterVersion.V0_4, "a wildcard query with allow_scan", asked, context);
-    }
-    BoolQuery bool = query.getBool();
-    for (List<Query> parts :
-        List.of(
-            bool.getMustList(),
-            bool.getFilterList(),
-            bool.getMustNotList(),
-            bool.getShouldList())) {
-      for (Query part : parts) {
-        requireVersions(part, asked, context);
-      }
-    }
-  }
-
-  private void require(ClusterVersion version, String feature, Asked asked, CallContext context) {
-    context.permit().requireStore(asked.store());
-    gate.require(version, feature);
-  }
-
   private static boolean isOfSchema(ErrorReason reason) {
     return reason == ERROR_REASON_INDEX_NOT_FOUND
         || reason == ERROR_REASON_FIELD_NOT_INDEXED
@@ -320,9 +279,6 @@ public final class SearchCalls {
   /** The replies about messages and about meta have the same fields, and hits come encoded. */
   private Reply page(Round round, SearchPage asked, HitsPlan hits, CallContext context)
       throws Exception {
-    if (asked.getScores()) {
-      require(ClusterVersion.V0_5, "a page with scores", round.asked, context);
-    }
     PageTokens tokens =
         new PageTokens(round.store.storeId(), round.asked.scope(), round.plan().build(), asked);
     HitsPlan.Builder plan = hits.toBuilder();

@@ -1,6 +1,5 @@
 package io.tideline.server.service.tail;
 
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ReadCursorsRequest;
 import io.tideline.proto.v1.TailCursorsRequest;
@@ -14,7 +13,6 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.records.CursorPages;
 import io.tideline.server.service.routing.ManyTimelines;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.CursorValidator;
 import java.util.List;
 
@@ -25,13 +23,11 @@ public final class CursorTails {
   private static final ObjectSize REQUEST = ObjectSize.of(TailCursorsRequest.getDescriptor());
 
   private final Stores stores;
-  private final VersionGate versions;
   private final CursorPages pages;
   private final Tails tails;
 
-  public CursorTails(Stores stores, VersionGate versions, CursorPages pages, Tails tails) {
+  public CursorTails(Stores stores, CursorPages pages, Tails tails) {
     this.stores = stores;
-    this.versions = versions;
     this.pages = pages;
     this.tails = tails;
   }
@@ -48,8 +44,6 @@ public final class CursorTails {
       CallContext context,
       Outbound out) {
     StoreDescriptor store = stores.require(request.getStore(), context);
-    // An older node would never tell of a cursor.
-    versions.require(ClusterVersion.V0_4, "a tail of cursors");
     byte[] reader = request.getReaderBytes().toByteArray();
     boolean isOfAll = reader.length == 0;
     List<byte[]> watched =

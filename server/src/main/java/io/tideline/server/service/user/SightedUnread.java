@@ -27,7 +27,7 @@ record SightedUnread(SightedPages pages, SequenceMode mode, int timelines, boole
     long first = whole.getFirstUnreadSequenceId();
     long last = sight.last(whole.getLastSequenceId());
     if (!whole.hasFirstUnreadSequenceId()) {
-      // Ids were counted, which a node of 0.2.0 does unasked.
+      // Ids were counted.
       long after = Saturated.minus(whole.getLastSequenceId(), whole.getCount());
       if (wantsIds) {
         long count = sight.count(after, whole.getLastSequenceId());

@@ -19,11 +19,9 @@ import java.util.function.ToIntFunction;
  *
  * @param bytesMax limit of an encoded message, {@link Limits#MESSAGE_BYTES_FLOOR} to {@link
  *     Limits#MESSAGE_BYTES_CEILING}
- * @param jsonGate throws unless the cluster may store JSON values
  * @param storeBytesMax by a store's name; it counts where it is above {@code bytesMax}
  */
-public record MessageValidator(
-    int bytesMax, Runnable jsonGate, ToIntFunction<String> storeBytesMax) {
+public record MessageValidator(int bytesMax, ToIntFunction<String> storeBytesMax) {
 
   private static final String SHRINK =
       "shorten its values or keep large content elsewhere and store a reference";
@@ -35,14 +33,14 @@ public record MessageValidator(
   }
 
   /** With one limit for all stores. */
-  public MessageValidator(int bytesMax, Runnable jsonGate) {
-    this(bytesMax, jsonGate, _ -> bytesMax);
+  public MessageValidator(int bytesMax) {
+    this(bytesMax, _ -> bytesMax);
   }
 
   /** The rules of one store, which need not exist. */
   public MessageValidator of(String store) {
     int own = storeBytesMax.applyAsInt(store);
-    return own > bytesMax ? new MessageValidator(own, jsonGate) : this;
+    return own > bytesMax ? new MessageValidator(own) : this;
   }
 
   /** A whole message: 1 to 1,024 fields. */
@@ -101,7 +99,6 @@ public record MessageValidator(
 
   private void validateValue(FieldPath path, String name, Value value) {
     if (JsonValues.isJson(value)) {
-      jsonGate.run();
       JsonValidator.validate(path.key(name), value);
     }
     switch (value.getKindCase()) {

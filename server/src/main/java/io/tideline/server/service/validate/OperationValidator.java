@@ -59,7 +59,6 @@ final class OperationValidator {
             "is set beside mode; use mode.existence");
       }
     }
-    // An older node would ignore these two beside set_fields.
     Check.required(
         request.getOperationsCount() > 0
             || request.hasMode()
@@ -141,7 +140,6 @@ final class OperationValidator {
       messages.validateChange(setFields, removeFields);
       return;
     }
-    // An older node would carry these out, and ignore the operations.
     requireEmpty("set_fields", setFields.size(), "set");
     requireEmpty("remove_fields", removeFields.size(), "remove");
     validate(messages, OPERATIONS, operations);

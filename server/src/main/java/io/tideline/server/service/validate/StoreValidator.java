@@ -169,7 +169,6 @@ public final class StoreValidator {
         !named.contains("delivery") || request.getOptions().hasDelivery(),
         DeliverySchemas.DELIVERY,
         "give it, for delivery cannot be switched off: recalls, TTLs and erasures depend on it");
-    // An older node would ignore these two, but it refuses that name.
     Check.required(
         named.contains("annotations")
             || (!request.hasExpectedAnnotations() && request.getStoreId() == 0),

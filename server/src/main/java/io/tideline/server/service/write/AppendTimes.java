@@ -2,13 +2,11 @@ package io.tideline.server.service.write;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
 
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.Need;
 import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
-import io.tideline.server.service.routing.VersionGate;
 import java.time.Instant;
 import java.time.InstantSource;
 
@@ -21,14 +19,12 @@ public final class AppendTimes {
    */
   private static final long AHEAD_MILLIS_MAX = 60_000;
 
-  private final VersionGate versions;
   private final InstantSource clock;
 
   /**
    * @param clock by which entries are stamped
    */
-  public AppendTimes(VersionGate versions, InstantSource clock) {
-    this.versions = versions;
+  public AppendTimes(InstantSource clock) {
     this.clock = clock;
   }
 
@@ -39,7 +35,6 @@ public final class AppendTimes {
    */
   void require(StoreDescriptor store, FieldPath item, long newestMillis, CallContext context) {
     context.permit().requireAlso(Need.NEED_MANAGE, store.name());
-    versions.require(ClusterVersion.V0_3, "an append with its own time");
     long now = clock.millis();
     if (newestMillis > now + AHEAD_MILLIS_MAX) {
       throw Check.refuse(

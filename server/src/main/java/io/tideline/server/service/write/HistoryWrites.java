@@ -72,7 +72,6 @@ public final class HistoryWrites {
   public Reply load(LoadTimelinesRequest request, CallContext context) throws Exception {
     HistoryValidator.validateCounts(request);
     StoreDescriptor store = stores.require(request.getStore(), context);
-    versions.require(ClusterVersion.V0_3, "loading timelines");
     List<byte[]> keys = validate(request, store);
     context.reserve(request.getSerializedSize());
     List<LoadedPiece> pieces = new ArrayList<>(keys.size());
@@ -217,11 +216,6 @@ public final class HistoryWrites {
       byte[] key =
           Identifiers.encode(
               path.field("timeline"), piece.hasTimeline(), piece.getTimeline(), store.schema());
-      // Before the ranges: clients probe the version with a timer that is out of range.
-      if (timerCount(piece) > 0
-          || piece.getEntriesList().stream().anyMatch(Entry::getTargetExpired)) {
-        versions.require(ClusterVersion.V0_6, "loading disappearing or hidden messages");
-      }
       try {
         validator.validate(path, piece, key.length);
       } catch (FailureException wrong) {
@@ -231,20 +225,6 @@ public final class HistoryWrites {
             .withStore(store.name())
             .withTimeline(piece.getTimeline())
             .toException();
-      }
-      if (piece.getEntriesList().stream()
-          .anyMatch(entry -> entry.getRecalled() && entry.getMessage().getFieldsCount() > 0)) {
-        versions.require(ClusterVersion.V0_5, "loading a recalled entry with fields");
-      }
-      if (piece.hasConversationTtlMs()
-          || piece.getEntriesList().stream().anyMatch(entry -> entry.getEditSequenceId() != 0)) {
-        versions.require(ClusterVersion.V0_5, "loading a conversation's TTL or edit ids");
-      }
-      if (piece.getEntriesList().stream()
-          .anyMatch(
-              entry ->
-                  entry.getReactionSequenceId() != 0 || entry.getAdditionSequenceIdsCount() > 0)) {
-        versions.require(ClusterVersion.V0_7, "loading the ids of additions and reactions");
       }
       if (piece.hasErasedBans()) {
         versions.require(ClusterVersion.V0_8, "loading the bans of erased users");

@@ -7,7 +7,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
 import io.tideline.lsm.ReadView;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.FieldUpdate;
 import io.tideline.proto.internal.v1.FieldUpdateOutcome;
 import io.tideline.proto.v1.FieldOperation;
@@ -30,7 +29,6 @@ import io.tideline.server.service.call.Write;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FailureException;
 import io.tideline.server.service.routing.PartitionReads;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.MessageValidator;
 import java.util.List;
 import java.util.Map;
@@ -99,26 +97,16 @@ public final class OperationWrites {
     }
   }
 
-  private final VersionGate versions;
   private final MessageValidator messages;
   private final UpdateLocks locks = new UpdateLocks();
 
-  public OperationWrites(VersionGate versions, MessageValidator messages) {
-    this.versions = versions;
+  public OperationWrites(MessageValidator messages) {
     this.messages = messages;
-  }
-
-  public void requireActive() {
-    versions.require(ClusterVersion.V0_4, "an update with operations");
   }
 
   /** Of all writes to a timeline's entries and meta. No guarantee depends on them, only speed. */
   public UpdateLocks locks() {
     return locks;
-  }
-
-  VersionGate versions() {
-    return versions;
   }
 
   /** Only the node that the client called can tell, so ask before the call is passed on. */
@@ -150,12 +138,8 @@ public final class OperationWrites {
     update
         .putAllOperations(stored(update.getOperationsMap()))
         .setBytesMax(messages.of(subject.store()).bytesMax())
-        .setFollowsPaths(followsPaths(update));
-    if (versions.isActiveHere(ClusterVersion.V0_5)) {
-      update.setStampsFields(update.hasMode() && subject.sequenceId().isPresent());
-    } else {
-      update.clearLaterRequestIds();
-    }
+        .setFollowsPaths(true)
+        .setStampsFields(update.hasMode() && subject.sequenceId().isPresent());
     long partitionId = subject.partition().partitionId();
     UpdateLocks.Plan<Updated> plan = unlock -> new Rounds(subject, update, unlock, context).first();
     // A conditional update keeps its lock in any case, or concurrent ones would fail each other.
@@ -178,17 +162,10 @@ public final class OperationWrites {
     removeFields.forEach(
         name -> update.putOperations(name, FieldOperation.newBuilder().setRemove(true).build()));
     try {
-      return FieldOperations.merge(present, update.setFollowsPaths(followsPaths(update)).build());
+      return FieldOperations.merge(present, update.setFollowsPaths(true).build());
     } catch (FieldOperations.Refused refused) {
       throw OperationRefusals.ofFields(refused.refusal(), removeFields).toException();
     }
-  }
-
-  /** Before finalize, only a name that could be taken wrongly is worth asking the catalog. */
-  private boolean followsPaths(FieldUpdate.Builder update) {
-    return versions.isActiveHere(ClusterVersion.V0_5)
-        || (update.getOperationsMap().keySet().stream().anyMatch(name -> name.contains("."))
-            && versions.isActive(ClusterVersion.V0_5));
   }
 
   /** With JSON in the form that is stored. */

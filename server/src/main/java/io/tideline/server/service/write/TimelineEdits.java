@@ -9,7 +9,6 @@ import io.grpc.MethodDescriptor;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.FieldUpdate;
@@ -169,7 +168,6 @@ public final class TimelineEdits {
   public Write<Reply> planUpdate(UpdateRequest request, CallContext context) throws Exception {
     validator.validate(request);
     if (request.getOperationsCount() > 0 || request.hasMode()) {
-      operations.requireActive();
       if (request.hasMode()) {
         OperationWrites.requireRights(
             request.getStore(),
@@ -277,9 +275,6 @@ public final class TimelineEdits {
   public Write<Reply> planRecall(RecallRequest request, CallContext context) throws Exception {
     validator.validate(request);
     boolean keeps = request.getKeepFieldsCount() > 0;
-    if (keeps) {
-      operations.versions().require(ClusterVersion.V0_5, "a recall with keep_fields");
-    }
     return whereItIsLed(
         EntryCall.of(request),
         TimelineServiceGrpc.getRecallMethod(),
@@ -458,17 +453,12 @@ public final class TimelineEdits {
       throws Exception {
     requireRoundLeft(round, target);
     byte[] requestId = request.id().getBytes(StandardCharsets.UTF_8);
-    OptionalLong fingerprint =
-        operations.versions().isActiveHere(ClusterVersion.V0_5)
-            ? OptionalLong.of(request.fingerprint())
-            : OptionalLong.empty();
 
     Present present;
     Reads reads = new Reads(ReadOptions.getDefaultInstance(), context);
     try (ReadView view = reads.view(target.partition())) {
       RememberedEdit first =
-          RememberedEdit.find(view, target.key(), target.id(), requestId, fingerprint.isPresent())
-              .orElse(null);
+          RememberedEdit.find(view, target.key(), target.id(), requestId).orElse(null);
       if (first != null) {
         if (!request.repeats(first)) {
           throw target.reused(request.id()).toException();
@@ -484,10 +474,7 @@ public final class TimelineEdits {
     boolean isRecall = request.type() == ChangeType.CHANGE_TYPE_RECALLED;
     // Else its bytes stay: encoded again, they could differ and count as a change.
     boolean changes = entry.getRevision() != present.entry().getRevision();
-    if (isRecall
-        && round > 0
-        && changes
-        && operations.versions().isActiveHere(ClusterVersion.V0_4)) {
+    if (isRecall && round > 0 && changes) {
       expected = Command.ReplaceEntry.NOT_RECALLED;
       entry = entry.toBuilder().clearRevision().build();
     }
@@ -502,7 +489,7 @@ public final class TimelineEdits {
             announcement(request.announces(), target, request.type()),
             isRecall,
             requestId,
-            fingerprint);
+            OptionalLong.of(request.fingerprint()));
     return Write.of(
             context, () -> target.partition().write(command), EditResult.Done.class::isInstance)
         .map(

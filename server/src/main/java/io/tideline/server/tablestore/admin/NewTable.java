@@ -1,7 +1,6 @@
 package io.tideline.server.tablestore.admin;
 
 import com.google.protobuf.UnknownFieldSet;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.tablestore.CreateTableRequest;
 import io.tideline.proto.internal.tablestore.DefinedColumn;
 import io.tideline.proto.internal.tablestore.KeyColumn;
@@ -64,7 +63,7 @@ final class NewTable {
         StoreOptions.newBuilder()
             .setSequenceMode(sequenceMode(key.getLast(), isManual))
             // Applications merge the timelines of several tables by id.
-            .setTimeIds(key.getLast().hasOption() && call.node().isActive(ClusterVersion.V0_5))
+            .setTimeIds(key.getLast().hasOption())
             .setTtlMs(Options.ttlMillis(asked.getTimeToLive(), definition.getKind()))
             .setDedupWindowMs(DEDUP_WINDOW.toMillis())
             .build();

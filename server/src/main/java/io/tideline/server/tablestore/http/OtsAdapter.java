@@ -127,7 +127,6 @@ public final class OtsAdapter implements Adapter {
       String instance = RequestChecks.instance(headers);
       boolean deflates = Bodies.asksForDeflate(headers, OtsHeaders.RESPONSE_COMPRESSION);
       byte[] body = Bodies.read(request, headers);
-      served.node().requireActive().run();
       try (LocalRequest node =
           served
               .node()

@@ -33,18 +33,15 @@ final class Queries {
 
   private final SearchIndex index;
   private final boolean isScored;
-  private final boolean hasInnerWords;
   private boolean matchesText;
   private boolean ignoresWeight;
 
   /**
    * @param isScored whether rows are sorted by score; else a weight changes no order
-   * @param hasInnerWords whether the cluster serves that option of a match
    */
-  Queries(SearchIndex index, boolean isScored, boolean hasInnerWords) {
+  Queries(SearchIndex index, boolean isScored) {
     this.index = index;
     this.isScored = isScored;
-    this.hasInnerWords = hasInnerWords;
   }
 
   Query of(SearchBody body) {
@@ -138,7 +135,7 @@ final class Queries {
                 .setField(field.getName())
                 .setText(match.getText())
                 .setEachWord(true)
-                .setInnerWords(hasInnerWords && index.isMaxWord(match.getField()))
+                .setInnerWords(index.isMaxWord(match.getField()))
                 .setMinimumMatch(needsAll ? 0 : Math.max(1, Integer.parseInt(minimum))))
         .build();
   }

@@ -1,7 +1,6 @@
 package io.tideline.server.tablestore.search;
 
 import com.google.protobuf.ByteString;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.tablestore.SearchBody;
 import io.tideline.proto.internal.tablestore.SearchField;
 import io.tideline.proto.internal.tablestore.SearchReply;
@@ -46,14 +45,13 @@ final class Searches {
     SearchBody body = body(request, call);
     SearchToken start = start(index, body);
     List<SortKey> sort = Sorts.of(index, start.getSort());
-    boolean isUpgraded = call.node().isActive(ClusterVersion.V0_5);
-    Queries queries = new Queries(index, Sorts.hasScore(sort), isUpgraded);
+    Queries queries = new Queries(index, Sorts.hasScore(sort));
     Query query = queries.of(body);
     boolean isAtEnd = !body.getToken().isEmpty() && start.getPageToken().isEmpty();
     SearchPage.Builder asked =
         SearchPage.newBuilder()
             .addAllSort(sort)
-            .setScores(isUpgraded && queries.hasRelevance())
+            .setScores(queries.hasRelevance())
             .setProjection(projection(index, request.getColumns()))
             .setPageToken(start.getPageToken())
             .setOffset(body.getToken().isEmpty() ? body.getOffset() : 0)

@@ -1,7 +1,6 @@
 package io.tideline.server.backup.create;
 
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_BACKUP_FAILED;
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FEATURE_NOT_ACTIVE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_NAME;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_REQUIRED;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
@@ -154,16 +153,6 @@ final class OneNodeBackupTest {
       assertThat(metric(node, "tideline_backup_failures_total")).isEqualTo(2);
       assertThat(metric(node, LAST_SUCCESS)).isZero();
       assertThat(warnings(node)).as("a caller's mistake is not the cluster's").isEmpty();
-    }
-  }
-
-  @Test
-  void nothingIsWrittenBeforeTheClusterIsFinalized() throws Exception {
-    Path target = directory.resolve("target");
-    try (TestNode node = TestNode.start(config(target, "cluster.auto_finalize=false"), clock)) {
-      assertThat(refusal(node, "", ERROR_REASON_FEATURE_NOT_ACTIVE)).contains("cluster finalize");
-      assertThat(warnings(node)).singleElement().asString().contains("cluster finalize");
-      assertThat(target).doesNotExist();
     }
   }
 

@@ -22,7 +22,6 @@ import io.tideline.server.tls.PlainNodes;
 import io.tideline.server.tls.TestCertificates;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -57,26 +56,6 @@ final class PassedOnReadsTest {
           .singleElement()
           .asString()
           .contains("node n4 that claims to be from n3");
-    }
-  }
-
-  @Test
-  void beforeFinalizeOnlyThatRequestMayNameAnotherNode(@TempDir Path directory) throws Exception {
-    TestCertificates certificates = new TestCertificates(directory.resolve("certs"));
-    try (TestNode node =
-            TestNode.start(
-                TestNode.config(directory.resolve("data"))
-                    .with(
-                        "node.id=n1",
-                        "tls.directory=" + certificates.node("n1"),
-                        "cluster.auto_finalize=false"),
-                InstantSource.system());
-        Caller old = new Caller(certificates, "n2", node)) {
-      assertThat(old.readIndex("n4")).matches(PassedOnReadsTest::isGranted);
-      assertThat(alarms(node)).isEmpty();
-
-      assertThatThrownBy(() -> old.preVote("n4")).hasStackTraceContaining("closed");
-      assertThat(alarms(node)).hasSize(1);
     }
   }
 

@@ -83,7 +83,6 @@ final class AnnotationsTest {
         .isEqualTo(ANA);
   }
 
-  /** An older node refuses the name of the option, but would overlook these fields. */
   @Test
   void anIdOrExpectedAnnotationsNeedTheAnnotationsNamed() {
     AlterStoreRequest.Builder ttl =

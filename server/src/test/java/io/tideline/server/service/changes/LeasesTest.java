@@ -161,7 +161,7 @@ final class LeasesTest {
   }
 
   private LeaseSharesResponse call(LeaseSharesRequest.Builder request) {
-    Leases.Outcome outcome = Leases.apply(state, request.build(), boundaries, now, true);
+    Leases.Outcome outcome = Leases.apply(state, request.build(), boundaries, now);
     state = outcome.state();
     held.put(request.getWorker(), outcome.reply().getSharesList());
     return outcome.reply();

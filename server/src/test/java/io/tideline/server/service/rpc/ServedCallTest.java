@@ -34,6 +34,7 @@ import java.net.SocketAddress;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -55,6 +56,7 @@ final class ServedCallTest {
           slowLog,
           () -> 1_000,
           1 << 20,
+          Optional::empty,
           millis::get);
   private final FakeCall grpc = new FakeCall();
 

@@ -33,6 +33,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** A caller who makes his HTTP/2 frames by hand, and keeps the last byte of his requests. */
@@ -54,6 +55,7 @@ final class WithheldRequestsTest {
           new SlowLog("n1", () -> 200, () -> 500, InstantSource.system(), MonotonicClock.SYSTEM),
           () -> 1_000,
           64 << 20,
+          Optional::empty,
           MonotonicClock.SYSTEM);
 
   @Test

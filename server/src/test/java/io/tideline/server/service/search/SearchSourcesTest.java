@@ -1,6 +1,5 @@
 package io.tideline.server.service.search;
 
-import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FEATURE_NOT_ACTIVE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_FIELD_TYPE;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_NAME;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_OUT_OF_RANGE;
@@ -13,7 +12,6 @@ import static io.tideline.server.service.search.Searches.field;
 import static io.tideline.server.service.search.Searches.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tideline.proto.v1.BoolQuery;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.GeoPolygonQuery;
 import io.tideline.proto.v1.IndexSchema;
@@ -22,14 +20,13 @@ import io.tideline.proto.v1.SearchMessagesRequest;
 import io.tideline.proto.v1.SearchPage;
 import io.tideline.server.node.TestNode;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Fields of the identifier and of parsed strings, and the queries of cluster version 0.4. */
+/** Fields of the identifier and of parsed strings, and the queries for them. */
 final class SearchSourcesTest {
 
   private static final IndexSchema SOURCES =
@@ -183,35 +180,6 @@ final class SearchSourcesTest {
 
   private static SearchMessagesRequest.Builder scored(Searches in, Query query) {
     return in.request(query).setPage(SearchPage.newBuilder().setScores(true));
-  }
-
-  @Test
-  void allOfItNeedsTheClusterVersion() throws Exception {
-    try (TestNode early =
-        TestNode.start(
-            TestNode.config(directory.resolve("early")).with("cluster.auto_finalize=false"),
-            InstantSource.system())) {
-      Searches chat = Searches.create(early, "chat", Searches.CHAT);
-      for (String name : List.of("_identifier.1", "_parsed.tags", "_tuple.s.tags+1")) {
-        assertRefused(
-            ERROR_REASON_FEATURE_NOT_ACTIVE,
-            () -> chat.alter(Searches.schema(field(name, INDEX_FIELD_TYPE_KEYWORD))));
-      }
-      for (Query query :
-          List.of(
-              eachWord("a", 1),
-              words("text", "a"),
-              scan("text", "*a"),
-              polygon(0, 0, 0, 1, 1, 0))) {
-        Query nested = Query.newBuilder().setBool(BoolQuery.newBuilder().addMustNot(query)).build();
-        assertRefused(ERROR_REASON_FEATURE_NOT_ACTIVE, () -> chat.names(nested));
-      }
-      Query.Builder inner = Searches.match("a").toBuilder();
-      inner.getMatchBuilder().setInnerWords(true);
-      assertRefused(ERROR_REASON_FEATURE_NOT_ACTIVE, () -> chat.names(inner.build()));
-      assertRefused(
-          ERROR_REASON_FEATURE_NOT_ACTIVE, () -> chat.names(scored(chat, Searches.match("a"))));
-    }
   }
 
   private static Query eachWord(String text, int minimum) {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.reflect.Reflection;
 import io.tideline.manager.AccessImage;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.AccessRecord;
 import io.tideline.proto.v1.AccessMode;
 import io.tideline.server.access.AuditLog;
@@ -37,13 +36,7 @@ final class TailRightsTest {
     InstantSource clock = InstantSource.system();
     try (AuditLog audit = AuditLog.open(directory, Duration.ofDays(1), clock, clock, () -> 0)) {
       var cluster =
-          new Doorkeeper.Cluster(
-              "cluster",
-              () -> accounts,
-              _ -> {},
-              _ -> false,
-              Optional::empty,
-              () -> ClusterVersion.NEWEST);
+          new Doorkeeper.Cluster("cluster", () -> accounts, _ -> {}, _ -> false, Optional::empty);
       TailRights rights =
           new TailRights(
               new Doorkeeper(AccessMode.ACCESS_MODE_ENFORCE, cluster, clock, () -> 0, audit, 0));

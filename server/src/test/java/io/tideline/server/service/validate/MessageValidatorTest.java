@@ -16,7 +16,7 @@ final class MessageValidatorTest {
   @Test
   void configuredMessageLimitIsTheOneThatCounts() {
     int limit = Limits.MESSAGE_BYTES_CEILING;
-    MessageValidator large = new MessageValidator(limit, () -> {});
+    MessageValidator large = new MessageValidator(limit);
     assertThatCode(() -> large.validate(FieldPath.of("m"), true, Samples.messageOfSize(limit)))
         .doesNotThrowAnyException();
     FailureException thrown =

@@ -43,10 +43,10 @@ final class LateWritesTest {
           (_, method, _) -> {
             throw new AssertionError("the partition got " + method);
           });
-  private final MessageValidator messages = new MessageValidator(1 << 20, () -> {});
+  private final MessageValidator messages = new MessageValidator(1 << 20);
   private final TimelineValidator validator = new TimelineValidator(messages);
   private final InstantSource clock = InstantSource.system();
-  private final AppendTimes times = new AppendTimes(node.versions(), clock);
+  private final AppendTimes times = new AppendTimes(clock);
 
   @Test
   void aBatch() throws Exception {
@@ -76,7 +76,7 @@ final class LateWritesTest {
   void cursors() throws Exception {
     CommitCursorsRequest.Builder request = CommitCursorsRequest.newBuilder().setStore(store.name());
     request.addCursorsBuilder().setTimeline(timeline("c")).setReader("r").setSequenceId(1);
-    assertRefused(new CursorWrites(node.stores(), node.versions())::commit, request.build());
+    assertRefused(new CursorWrites(node.stores())::commit, request.build());
   }
 
   @Test
@@ -87,7 +87,6 @@ final class LateWritesTest {
         new MetaBatches(
             node.stores(),
             null,
-            node.versions(),
             new MetaValidator(messages),
             new MembershipWrites(node.stores(), null));
     assertPlanRefused(batches::planPut, request.build());

@@ -178,8 +178,7 @@ final class PlainBatchTest {
 
   private List<Object> meaning(SingleAppend append) {
     try {
-      TimelineValidator validator =
-          new TimelineValidator(new MessageValidator(MESSAGE_BYTES_MAX, () -> {}));
+      TimelineValidator validator = new TimelineValidator(new MessageValidator(MESSAGE_BYTES_MAX));
       append.validate(validator);
       SingleAppend signed =
           append.sender() == null
@@ -229,7 +228,7 @@ final class PlainBatchTest {
 
   private List<Object> meaning(Batch batch) {
     try {
-      batch.validate(new TimelineValidator(new MessageValidator(MESSAGE_BYTES_MAX, () -> {})));
+      batch.validate(new TimelineValidator(new MessageValidator(MESSAGE_BYTES_MAX)));
       List<Command> commands = new ArrayList<>();
       for (int place = 0; place < batch.count(); place++) {
         commands.add(batch.command(place, schema, CLOCK));

@@ -69,10 +69,9 @@ final class WrittenIsToldTest {
               });
   private final Stores stores = node.stores();
 
-  private final TimelineValidator validator =
-      new TimelineValidator(new MessageValidator(1 << 20, () -> {}));
+  private final TimelineValidator validator = new TimelineValidator(new MessageValidator(1 << 20));
   private final InstantSource clock = InstantSource.system();
-  private final AppendTimes times = new AppendTimes(node.versions(), clock);
+  private final AppendTimes times = new AppendTimes(clock);
 
   private <R> CompletableFuture<WriteOutcome<R>> written(R result) {
     others.reserve(2 * MEMORY_BYTES);
@@ -123,7 +122,7 @@ final class WrittenIsToldTest {
       request.addCursors(
           Cursor.newBuilder().setTimeline(timeline("c" + i)).setReader("r").setSequenceId(1));
     }
-    Reply reply = new CursorWrites(stores, null).commit(request.build(), context);
+    Reply reply = new CursorWrites(stores).commit(request.build(), context);
     assertThat(CommitCursorsResponse.parseFrom(bytes(reply)).getResultsList())
         .hasSize(ITEMS)
         .allMatch(result -> result.hasCursor());

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.tablestore.BatchReply;
 import io.tideline.proto.internal.tablestore.BatchWriteRowRequest;
 import io.tideline.proto.internal.tablestore.BatchWriteRowRequest.Write;
@@ -223,11 +222,6 @@ final class RepeatsTest {
 
     @Override
     public void reserve(long bytes) {}
-
-    @Override
-    public boolean isActive(ClusterVersion version) {
-      return true;
-    }
 
     @Override
     public long remainingMillis() {

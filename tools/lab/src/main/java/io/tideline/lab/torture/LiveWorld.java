@@ -29,7 +29,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
@@ -39,8 +38,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Adds signals and end users' actions to a {@link MessengerWorld}, in conversations of its own. On
- * a secured cluster each user calls with their own token. It rests until cluster version 0.7 is
- * active.
+ * a secured cluster each user calls with their own token.
  *
  * <p>Threading: each of {@link #answer}, {@link #watch}, {@link #removeAGuest} and {@link #act} by
  * one thread.
@@ -90,16 +88,15 @@ final class LiveWorld implements AutoCloseable {
     this.tally = tally;
   }
 
-  /** Begins once an upgrade has been finalized. Between faults. */
+  /** Finds out whether an upgrade has been finalized. Between faults. */
   void checkVersion() {
-    if (isOwnByDefault) {
-      return;
+    if (!isOwnByDefault) {
+      isOwnByDefault = !client.admin().versions().active().equals("0.7");
     }
-    String active = client.admin().versions().active();
-    isOwnByDefault = !Set.of("0.5", "0.6", "0.7").contains(active);
-    if (tail != null || Set.of("0.5", "0.6").contains(active)) {
-      return;
-    }
+  }
+
+  void begin() {
+    checkVersion();
     if (isSecured) {
       signer = createIssuer();
     }
@@ -139,9 +136,6 @@ final class LiveWorld implements AutoCloseable {
   }
 
   void answer() {
-    if (tail == null) {
-      return;
-    }
     List<String> pieces = piecesOf(++answerCount);
     Stream<String> slowly =
         pieces.stream()
@@ -173,9 +167,6 @@ final class LiveWorld implements AutoCloseable {
 
   /** A guest follows the signals, is removed, and must not see the next one. */
   void removeAGuest(Random random) throws InterruptedException {
-    if (tail == null) {
-      return;
-    }
     String guest = MessengerWorld.otherUser(random, "removed-" + ++guestCount);
     messenger.join(SECRETS, guest);
     try (SignalTail signals = as(guest).signals(guest, List.of(SECRETS))) {
@@ -194,9 +185,6 @@ final class LiveWorld implements AutoCloseable {
 
   /** Ana sends and changes a message. Bob reacts to it, and fails to change it. */
   void act(Random random) {
-    if (tail == null) {
-      return;
-    }
     Messenger ana = as(ANA);
     ana.typing(ACTIONS, ANA);
     long id = ana.send(ACTIONS, ANA, Message.of(Talk.TEXT, "first")).sequenceId();
@@ -222,9 +210,6 @@ final class LiveWorld implements AutoCloseable {
   /** What is wrong. The actors have stopped. */
   List<String> judge() {
     List<String> findings = new ArrayList<>();
-    if (tail == null) {
-      return findings;
-    }
     Map<Long, String> texts = texts(ACTIONS);
     written.forEach(
         (id, text) -> {

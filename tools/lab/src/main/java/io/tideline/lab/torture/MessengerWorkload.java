@@ -86,7 +86,7 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
       this.live =
           new LiveWorld(
               client, cluster.adminFolder().isPresent(), cluster.clocks().right(wallClock), tally);
-      live.checkVersion();
+      live.begin();
     } catch (RuntimeException e) {
       client.close();
       throw e;
@@ -155,7 +155,7 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
       actors.start(
           device.toString(),
           DEVICE_PAUSE.plusMillis(restMillis).multipliedBy(STATE_REST_FACTOR),
-          () -> device.step(random, state.hasState()));
+          () -> device.step(random));
     }
   }
 
@@ -201,7 +201,6 @@ final class MessengerWorkload implements Torture.Errand, AutoCloseable {
   @Override
   public void step() throws IOException, InterruptedException {
     beside.step();
-    state.checkVersion();
     live.checkVersion();
   }
 

@@ -6,6 +6,7 @@ import io.tideline.client.PartitionInfo;
 import io.tideline.client.TidelineClient;
 import io.tideline.client.TidelineException;
 import io.tideline.lab.bench.ToolsJar;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.tools.Main;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.node.JavaLaunch;
@@ -91,6 +92,14 @@ final class RollingUpgrade implements Torture.Errand, AutoCloseable {
   /** The jar of an unpacked release that names all others; empty if the folder is no release. */
   static Optional<Path> toolsJar(Path release) throws IOException {
     return ToolsJar.in(release.resolve("lib"));
+  }
+
+  /** Whether that jar's release can be upgraded while it serves. */
+  static boolean servesBesideThis(Path toolsJar) {
+    String name = toolsJar.getFileName().toString();
+    return Stream.of(ClusterVersion.values())
+        .filter(version -> !version.isBelowFloor())
+        .anyMatch(version -> name.startsWith("tideline-tools-" + version + "."));
   }
 
   @Override

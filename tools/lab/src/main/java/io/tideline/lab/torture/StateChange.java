@@ -37,17 +37,12 @@ enum StateChange {
     this.weight = weight;
   }
 
-  static StateChange draw(Random random, boolean hasState) {
+  static StateChange draw(Random random) {
     List<StateChange> lots =
         Stream.of(values())
-            .filter(change -> hasState || change.isInRelease05())
             .flatMap(change -> Collections.nCopies(change.weight, change).stream())
             .toList();
     return lots.get(random.nextInt(lots.size()));
-  }
-
-  private boolean isInRelease05() {
-    return !EnumSet.of(MUTE, HIDE, CLEAR, TIMER, EXPIRING_SEND, FORGET).contains(this);
   }
 
   /** Whether it is never drawn, since it reaches other conversations or ends its own. */

@@ -80,12 +80,8 @@ final class StateDevice implements AutoCloseable {
     return user;
   }
 
-  /**
-   * @param hasState whether the cluster's version has
-   */
-  void step(Random random, boolean hasState) throws InterruptedException {
-    asksForState |=
-        hasState && (!habit.beginsWithoutState() || random.nextInt(STEPS_WITHOUT_STATE) == 0);
+  void step(Random random) throws InterruptedException {
+    asksForState |= !habit.beginsWithoutState() || random.nextInt(STEPS_WITHOUT_STATE) == 0;
     if (asksForState && habit == Habit.TAILING) {
       drainTail();
     } else if (asksForState || habit == Habit.UPDATED) {

@@ -21,14 +21,11 @@ import java.util.stream.Stream;
  * {@link Screen}. Those that ask for nothing must end with its messages. Messages are removed only
  * in conversations of its own, because the model of the others needs every announcement.
  *
- * <p>Threading: {@link #step} and {@link #hasState} by many threads.
+ * <p>Threading: {@link #step} by many threads.
  */
 final class StateWorld implements AutoCloseable {
   private static final List<String> USERS =
       Stream.concat(MessengerWorld.USERS.stream(), StateWriter.GUESTS.stream()).sorted().toList();
-
-  /** The only version that has a messenger without state. */
-  private static final String WITHOUT_STATE = "0.5";
 
   /**
    * Before it, only devices with state hear of all removals. Versions of one digit sort as texts.
@@ -55,7 +52,6 @@ final class StateWorld implements AutoCloseable {
   private final List<Talk> all;
   private final List<StateDevice> devices = new ArrayList<>();
   private final List<ModelDevice> plainDevices;
-  private volatile boolean hasState;
 
   /**
    * Writes a little, and saves positions. In an upgrade, the earlier release still serves that.
@@ -88,7 +84,6 @@ final class StateWorld implements AutoCloseable {
       devices.add(device(user, i < half ? Habit.TAILING : Habit.SYNCING));
       devices.add(device(user, i % 3 == 0 ? Habit.UPDATED : Habit.RETURNING));
     }
-    checkVersion();
   }
 
   private StateDevice device(String user, Habit habit) {
@@ -110,17 +105,6 @@ final class StateWorld implements AutoCloseable {
     return client.admin().versions().active().compareTo(WITH_ALL_REMOVALS) >= 0;
   }
 
-  /** Finds out whether an upgrade has been finalized. */
-  void checkVersion() {
-    if (!hasState) {
-      hasState = !client.admin().versions().active().equals(WITHOUT_STATE);
-    }
-  }
-
-  boolean hasState() {
-    return hasState;
-  }
-
   List<StateDevice> devices() {
     return devices;
   }
@@ -130,7 +114,7 @@ final class StateWorld implements AutoCloseable {
     if (random.nextInt(5) < 3) {
       tally.add("fading_" + any(fading, random).step(random), 1);
     } else {
-      StateChange change = StateChange.draw(random, hasState);
+      StateChange change = StateChange.draw(random);
       Talk talk = any(change.keepsMessages() ? all : fading, random);
       make(change, talk, talk.anyUser(random), random);
     }

@@ -6,6 +6,7 @@ import io.tideline.client.TidelineClient;
 import io.tideline.lab.LabCommand;
 import io.tideline.lab.bench.Shell;
 import io.tideline.lab.bench.WorkDirectory;
+import io.tideline.manager.ClusterVersion;
 import io.tideline.tools.cli.Column;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.FileTrees;
@@ -260,10 +261,11 @@ public final class TortureCommand extends LabCommand {
     List<Fault> faults = faults(output);
     if (earlierRelease != null) {
       require(
-          RollingUpgrade.toolsJar(earlierRelease).isPresent(),
-          "--upgrade-from "
-              + earlierRelease
-              + " has no lib/tideline-tools-*.jar; name an unpacked release");
+          RollingUpgrade.toolsJar(earlierRelease)
+              .filter(RollingUpgrade::servesBesideThis)
+              .isPresent(),
+          "--upgrade-from %s has no lib/tideline-tools-*.jar of release %s or later; name such an unpacked release"
+              .formatted(earlierRelease, ClusterVersion.FLOOR));
       require(
           Stream.of(Fault.CLOCK, Fault.LEAVE, Fault.JOIN).noneMatch(faults::contains),
           "--upgrade-from does not go with the faults clock, leave and join");

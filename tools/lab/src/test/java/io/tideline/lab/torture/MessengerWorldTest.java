@@ -77,10 +77,7 @@ final class MessengerWorldTest {
         for (int step = 0; step < 600; step++) {
           var _ = world.anyTalk(random).step(random);
           state.step(random);
-          state
-              .devices()
-              .get(random.nextInt(state.devices().size()))
-              .step(random, state.hasState());
+          state.devices().get(random.nextInt(state.devices().size())).step(random);
         }
         assertThat(world.judge()).isEmpty();
         assertThat(state.judge(random)).isEmpty();

@@ -208,11 +208,7 @@ public final class InboxCalls {
     DeliveryStores found = stores.requireDelivery(request.getStore(), context);
     byte[] user = found.user(USER, gate.self(found.conversations(), request.getUser(), context));
     if (request.getWithState()) {
-      versions.require(ClusterVersion.V0_6, "with_state");
       var _ = UserValidator.requireReader(IdentifierCodec.decode(user).getFirst());
-    }
-    if (request.hasMessageFilter()) {
-      versions.require(ClusterVersion.V0_7, "message_filter");
     }
     context.reserve((long) POSITION_GROWTH * request.getPosition().size());
     String inboxes = found.inboxes().name();

@@ -205,11 +205,7 @@ final class Contributions {
 
   private void write(Entry entry, UpdateRequest.Builder update) throws Exception {
     hasFoundAny = true;
-    if (conversation.marksErasures()) {
-      conversation.erase(update.build(), entry);
-    } else {
-      steps.run(context -> steps.handlers().edits().update(update.build(), context));
-    }
+    conversation.erase(update.build(), entry);
   }
 
   private boolean hasReactions(Entry entry) {

@@ -4,7 +4,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 
 import com.google.common.collect.SetMultimap;
 import com.google.protobuf.ByteString;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationState;
@@ -137,20 +136,13 @@ record ConversationSteps(Steps steps, ByteString key) {
             .getUpdateBuilder()
             .setSequenceId(entry.getSequenceId())
             .setReaction(ReactionChange.newBuilder().setKind(kind).setUser(user).setRemove(true));
-        if (marksErasures()) {
-          write.getStepBuilder().setErasing(Erasing.getDefaultInstance());
-        }
+        write.getStepBuilder().setErasing(Erasing.getDefaultInstance());
         writeWithRoom(write, entry.getSerializedSize());
       }
     }
   }
 
-  /** Whether steps can be {@link Erasing}, so that the devices of former members follow them. */
-  boolean marksErasures() {
-    return steps.handlers().versions().isActive(ClusterVersion.V0_7);
-  }
-
-  /** Takes an erased user out of an entry's fields. It needs {@link #marksErasures}. */
+  /** Takes an erased user out of an entry's fields. */
   void erase(UpdateRequest update, Entry entry) throws Exception {
     ConversationWrite.Builder write = ConversationWrite.newBuilder();
     ConversationStep.Builder step = write.getStepBuilder().setBytesMax(Limits.REPLY_BYTES_MAX);

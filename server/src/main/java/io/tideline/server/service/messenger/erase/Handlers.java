@@ -11,13 +11,11 @@ import io.tideline.server.service.read.TimelineReads;
 import io.tideline.server.service.records.CursorRemovals;
 import io.tideline.server.service.records.MetaListing;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.write.TimelineEdits;
 
 /** The calls of which erasures are made. Each works on any node. */
 public record Handlers(
     Stores stores,
-    VersionGate versions,
     ErasureCalls erasures,
     CompactCalls compactions,
     Rosters rosters,

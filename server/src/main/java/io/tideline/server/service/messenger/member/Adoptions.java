@@ -84,13 +84,6 @@ public final class Adoptions {
       } else if (!isWrittenBy(store, record)
           && !MembershipRecords.isOfAStranger(record.getFields())
           && (hasExtras(record) || !hidden(record).contains(MemberIds.ALL_HIDDEN))) {
-        if (hasExtras(record)) {
-          versions.require(ClusterVersion.V0_7, "adopting a member with granted history or a ban");
-        }
-        if (!hidden(record).isEmpty() || shared(record).getFieldsCount() > 0) {
-          versions.require(
-              ClusterVersion.V0_6, "adopting a member with hidden messages or shared fields");
-        }
         Command.WriteConversation command = adoption(record, all.memberships());
         MemberState member = command.write().getAdopt().getMembers(0).getState();
         if (member.getPeriodsCount() == 0 && !member.getShared().isEmpty()) {

@@ -6,7 +6,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TIMELINE_NOT_FOUND;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_TOO_LARGE;
 
 import com.google.protobuf.ByteString;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationWrite;
@@ -24,7 +23,6 @@ import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 
@@ -36,7 +34,6 @@ public final class ConversationRestores {
   private final Catalog catalog;
   private final Stores stores;
   private final Rosters rosters;
-  private final VersionGate versions;
   private final LongFunction<CompletableFuture<WriteOutcome<Changed>>> noteRestored;
 
   /**
@@ -46,12 +43,10 @@ public final class ConversationRestores {
       Catalog catalog,
       Stores stores,
       Rosters rosters,
-      VersionGate versions,
       LongFunction<CompletableFuture<WriteOutcome<Changed>>> noteRestored) {
     this.catalog = catalog;
     this.stores = stores;
     this.rosters = rosters;
-    this.versions = versions;
     this.noteRestored = noteRestored;
   }
 
@@ -61,7 +56,6 @@ public final class ConversationRestores {
         FieldPath.of("step"),
         "name one that this node knows");
     StoreDescriptor store = stores.requireDelivery(request.getStore(), context).conversations();
-    versions.require(ClusterVersion.V0_6, "RestoreConversation");
     Conversation conversation = Conversation.of(store, request.getTimeline());
     ConversationOutcome outcome =
         conversation

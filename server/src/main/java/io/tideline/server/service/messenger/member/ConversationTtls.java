@@ -5,7 +5,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_CONDITION_FAILED;
 import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RowCursor;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.ConversationState;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.v1.MemberServiceGrpc;
@@ -21,7 +20,6 @@ import io.tideline.server.service.error.Failure;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.MemberValidator;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -29,17 +27,14 @@ import java.time.InstantSource;
 /** MemberService.SetConversationTtl and SetMessageTimer. */
 public final class ConversationTtls {
   private final Stores stores;
-  private final VersionGate versions;
   private final Forwarding forwarding;
   private final InstantSource clock;
 
   /**
    * @param clock by which entries are stamped
    */
-  public ConversationTtls(
-      Stores stores, VersionGate versions, Forwarding forwarding, InstantSource clock) {
+  public ConversationTtls(Stores stores, Forwarding forwarding, InstantSource clock) {
     this.stores = stores;
-    this.versions = versions;
     this.forwarding = forwarding;
     this.clock = clock;
   }
@@ -68,7 +63,6 @@ public final class ConversationTtls {
   public Reply setTimer(SetMessageTimerRequest request, CallContext context) throws Exception {
     MemberValidator.validate(request);
     var _ = stores.requireConversations(request.getStore(), context);
-    versions.require(ClusterVersion.V0_6, "SetMessageTimer");
     var _ =
         Conversation.of(stores.requireWritable(request.getStore(), context), request.getTimeline())
             .write(

@@ -1,6 +1,5 @@
 package io.tideline.server.service.messenger.member;
 
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationFacts;
 import io.tideline.proto.internal.v1.ConversationProbe;
@@ -13,7 +12,6 @@ import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.repair.Inspections;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.Identifiers;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 
 /** HistoryService.ReadMemberExtras. Holds no state. */
-public record MemberExtrasReads(Stores stores, VersionGate versions, Inspections inspections) {
+public record MemberExtrasReads(Stores stores, Inspections inspections) {
   /** With the most hidden ranges and kept meta, their facts have 2 MiB. */
   private static final int RECORDS_MAX = 100;
 
@@ -30,7 +28,6 @@ public record MemberExtrasReads(Stores stores, VersionGate versions, Inspections
   public Reply read(ReadMemberExtrasRequest request, CallContext context) throws Exception {
     Check.countAtMost(TIMELINES, request.getTimelinesCount(), RECORDS_MAX, "make several calls");
     StoreDescriptor memberships = stores.require(request.getStore(), context);
-    versions.require(ClusterVersion.V0_7, "copying members with their history and bans");
     ReadMemberExtrasResponse.Builder reply = ReadMemberExtrasResponse.newBuilder();
     stores.awaitCurrent();
     StoreDescriptor conversations = stores.guardOf(memberships).orElse(null);

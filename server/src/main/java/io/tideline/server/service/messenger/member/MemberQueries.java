@@ -4,7 +4,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_NAME;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.NamedMember;
 import io.tideline.proto.internal.v1.ReadRosterRequest;
 import io.tideline.proto.internal.v1.ReadRosterResponse;
@@ -29,7 +28,6 @@ import io.tideline.server.service.read.FieldSelection;
 import io.tideline.server.service.records.MetaBatches;
 import io.tideline.server.service.routing.PageTokens;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.MemberValidator;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -41,8 +39,7 @@ import java.util.Set;
  * own fields of those who qualify are read from their membership records. They never mix with the
  * shared ones, because a member may set them.
  */
-public record MemberQueries(
-    Stores stores, VersionGate versions, Rosters rosters, MetaBatches metas) {
+public record MemberQueries(Stores stores, Rosters rosters, MetaBatches metas) {
 
   private record Candidate(ByteString user, RosterMember.Builder row, boolean hasRead) {}
 
@@ -51,10 +48,6 @@ public record MemberQueries(
     Conversation conversation =
         Conversation.of(
             stores.requireConversations(request.getStore(), context), request.getTimeline());
-    versions.require(ClusterVersion.V0_6, "QueryMembers");
-    if (request.getBanned()) {
-      versions.require(ClusterVersion.V0_7, "listing bans");
-    }
     ByteString key = ByteString.copyFrom(conversation.key());
     PageTokens tokens = PageTokens.ofMembers(conversation.store().storeId(), key);
     ReadRosterResponse roster =

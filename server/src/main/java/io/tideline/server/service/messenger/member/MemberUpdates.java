@@ -3,7 +3,6 @@ package io.tideline.server.service.messenger.member;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_INVALID_NAME;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_A_MEMBER;
 
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationFacts;
 import io.tideline.proto.v1.UpdateMemberRequest;
@@ -20,7 +19,6 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.records.MetaCalls;
 import io.tideline.server.service.repair.Inspections;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.MemberValidator;
 import io.tideline.server.service.validate.MessageValidator;
@@ -28,11 +26,7 @@ import io.tideline.server.service.validate.MetaValidator;
 
 /** MemberService.UpdateMember: an update of a membership record, for someone on the roster. */
 public record MemberUpdates(
-    Stores stores,
-    VersionGate versions,
-    Inspections inspections,
-    MetaCalls metas,
-    MessageValidator messages) {
+    Stores stores, Inspections inspections, MetaCalls metas, MessageValidator messages) {
 
   public Reply update(UpdateMemberRequest request, CallContext context) throws Exception {
     MemberValidator.validate(request);
@@ -44,7 +38,6 @@ public record MemberUpdates(
             .setOmitValues(true);
     new MetaValidator(messages).validate(update.build());
     StoreDescriptor store = stores.requireConversations(request.getStore(), context);
-    versions.require(ClusterVersion.V0_6, "UpdateMember");
     StoreDescriptor records = stores.requireMembershipStore(store);
     Conversation conversation = Conversation.of(store, request.getTimeline());
     byte[] key =

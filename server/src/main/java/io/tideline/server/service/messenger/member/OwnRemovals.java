@@ -1,7 +1,6 @@
 package io.tideline.server.service.messenger.member;
 
 import com.google.protobuf.ByteString;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationWrite;
 import io.tideline.proto.internal.v1.Hiding;
@@ -15,11 +14,10 @@ import io.tideline.server.service.call.CallContext;
 import io.tideline.server.service.call.Marshallers.Reply;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.UserValidator;
 
 /** UserService.HideMessages and ForgetConversation: what a user removes for themselves alone. */
-public record OwnRemovals(Stores stores, VersionGate versions, Caller caller) {
+public record OwnRemovals(Stores stores, Caller caller) {
   /** Tells which user a request means, and refuses an end user who names another. */
   public interface Caller {
     IdentifierValue self(StoreDescriptor conversations, IdentifierValue named, CallContext context);
@@ -27,8 +25,7 @@ public record OwnRemovals(Stores stores, VersionGate versions, Caller caller) {
 
   public Reply hide(HideMessagesRequest request, CallContext context) throws Exception {
     UserValidator.validate(request);
-    Conversation conversation =
-        conversation(request.getStore(), request.getTimeline(), "HideMessages", context);
+    Conversation conversation = conversation(request.getStore(), request.getTimeline(), context);
     Hiding.Builder hiding =
         Hiding.newBuilder().setUser(user(conversation, request.getUser(), context));
     if (request.getThroughSequenceId() != 0) {
@@ -45,8 +42,7 @@ public record OwnRemovals(Stores stores, VersionGate versions, Caller caller) {
   }
 
   public Reply forget(ForgetConversationRequest request, CallContext context) throws Exception {
-    Conversation conversation =
-        conversation(request.getStore(), request.getTimeline(), "ForgetConversation", context);
+    Conversation conversation = conversation(request.getStore(), request.getTimeline(), context);
     ByteString user = user(conversation, request.getUser(), context);
     return Reply.of(
         ForgetConversationResponse.newBuilder()
@@ -55,10 +51,8 @@ public record OwnRemovals(Stores stores, VersionGate versions, Caller caller) {
             .build());
   }
 
-  private Conversation conversation(
-      String store, TimelineId timeline, String method, CallContext context) {
+  private Conversation conversation(String store, TimelineId timeline, CallContext context) {
     var _ = stores.requireConversations(store, context);
-    versions.require(ClusterVersion.V0_6, method);
     return Conversation.of(stores.requireWritable(store, context), timeline);
   }
 

@@ -9,7 +9,6 @@ import io.tideline.lsm.Direction;
 import io.tideline.lsm.ReadView;
 import io.tideline.lsm.RecordCursor;
 import io.tideline.lsm.RowCursor;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.NodeRosterServiceGrpc;
 import io.tideline.proto.internal.v1.ReadReactionsRequest;
@@ -35,7 +34,6 @@ import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.routing.PageTokens;
 import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.UserValidator;
 import java.io.IOException;
@@ -44,8 +42,7 @@ import java.util.Collections;
 import java.util.List;
 
 /** Reads the reactions to a conversation's messages, linearizably and from any node. */
-public record ReactionReads(
-    Stores stores, VersionGate versions, PartitionReads partitions, OwnRemovals.Caller caller) {
+public record ReactionReads(Stores stores, PartitionReads partitions, OwnRemovals.Caller caller) {
 
   /** What a parsed reaction takes beside its bytes. */
   private static final int OBJECT_BYTES = 160;
@@ -59,7 +56,6 @@ public record ReactionReads(
         hasUser
             ? stores.requireConversations(request.getStore(), context)
             : stores.require(request.getStore(), context);
-    versions.require(ClusterVersion.V0_6, "ListReactions");
 
     ByteString user = ByteString.EMPTY;
     if (hasUser) {

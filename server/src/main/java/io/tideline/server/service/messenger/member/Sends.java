@@ -1,6 +1,5 @@
 package io.tideline.server.service.messenger.member;
 
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.AppendRequest;
 import io.tideline.proto.v1.IdentifierValue;
@@ -12,7 +11,6 @@ import io.tideline.server.service.call.Write;
 import io.tideline.server.service.error.Check;
 import io.tideline.server.service.error.Limits;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.user.UserWrites;
 import io.tideline.server.service.validate.Feeds;
 import io.tideline.server.service.validate.Identifiers;
@@ -49,7 +47,6 @@ import java.util.Arrays;
  */
 public record Sends(
     Stores stores,
-    VersionGate versions,
     TimelineValidator validator,
     TimelineWrites writes,
     UserWrites users,
@@ -88,9 +85,6 @@ public record Sends(
         (long) Limits.IDENTIFIER_BYTES_MAX - message.timeline().length,
         "user and conversation together must fit one identifier");
     Feeds.requireMayPost(store, message.timeline(), sender);
-    if (append.ttlMillis() != 0) {
-      versions.require(ClusterVersion.V0_6, "a message with its own TTL");
-    }
     Command.Append command = message.withTtl(append.ttlMillis()).withSender(sender);
     assert sender.length > 0 && Arrays.equals(command.sender(), sender) : "the sender was lost";
     return writes.planAppend(writable, command, append.route(), context);

@@ -2,7 +2,6 @@ package io.tideline.server.service.messenger.member;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.ConversationOutcome;
 import io.tideline.proto.internal.v1.ConversationStep;
@@ -31,7 +30,6 @@ import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.messenger.backlog.DeliveryWaits;
 import io.tideline.server.service.read.StoredEntry;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.validate.Feeds;
 import io.tideline.server.service.validate.MessageValidator;
 import io.tideline.server.service.validate.StepValidator;
@@ -40,11 +38,7 @@ import io.tideline.server.service.write.UpdateLocks;
 
 /** MemberService.ChangeConversation. The partition checks the guard, so nothing is read here. */
 public record StepCalls(
-    Stores stores,
-    VersionGate versions,
-    DeliveryWaits waits,
-    MessageValidator messages,
-    UpdateLocks locks) {
+    Stores stores, DeliveryWaits waits, MessageValidator messages, UpdateLocks locks) {
 
   public Write<Reply> plan(ChangeConversationRequest sent, CallContext context) throws Exception {
     ChangeConversationRequest request = validated(sent);
@@ -54,12 +48,12 @@ public record StepCalls(
     if (request.getGuard().hasMetaFilter()) {
       context.permit().requireAlso(Need.NEED_READ, request.getStore());
     }
-    return planAllowed(sent, request, context);
+    return planAllowed(request, context);
   }
 
   /** Takes a step that an end user's policy has allowed. */
   public Reply takeAllowed(ChangeConversationRequest sent, CallContext context) throws Exception {
-    return planAllowed(sent, validated(sent), context).run();
+    return planAllowed(validated(sent), context).run();
   }
 
   private ChangeConversationRequest validated(ChangeConversationRequest sent) {
@@ -69,15 +63,9 @@ public record StepCalls(
     return request;
   }
 
-  private Write<Reply> planAllowed(
-      ChangeConversationRequest sent, ChangeConversationRequest request, CallContext context)
+  private Write<Reply> planAllowed(ChangeConversationRequest request, CallContext context)
       throws Exception {
     var _ = stores.requireConversations(request.getStore(), context);
-    versions.require(ClusterVersion.V0_6, "ChangeConversation");
-    if (needsVersion07(sent)) {
-      versions.require(
-          ClusterVersion.V0_7, "a ban, target_filter, ignore_rules, or_member or purge_earlier");
-    }
     if (changesMembers(request)) {
       var _ = stores.requireDelivery(request.getStore(), context);
     }
@@ -90,15 +78,6 @@ public record StepCalls(
     }
     context.reserve(2L * request.getSerializedSize());
     return plan(request, conversation, step, context);
-  }
-
-  private static boolean needsVersion07(ChangeConversationRequest request) {
-    return request.getEnding() == Ending.ENDING_NONE
-        || request.getBanCount() + request.getUnbanCount() > 0
-        || request.getGuard().hasTargetFilter()
-        || request.getGuard().getIgnoreRules()
-        || request.getUpdate().hasOrMember()
-        || request.getUpdate().getPurgeEarlier();
   }
 
   private static boolean changesMembers(ChangeConversationRequest request) {

@@ -3,7 +3,6 @@ package io.tideline.server.service.messenger.person;
 import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
 
 import io.tideline.lsm.ReadView;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ReadHistoryRequest;
@@ -19,7 +18,6 @@ import io.tideline.server.service.read.PageReader;
 import io.tideline.server.service.read.TimelineFacts;
 import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.user.UserGate;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.UserValidator;
@@ -29,8 +27,7 @@ import java.io.IOException;
  * UserService.ReadHistory. One view of one replica gives the member and the page. A node without a
  * replica passes the whole call on, with the user named.
  */
-public record UserHistory(
-    Stores stores, UserGate gate, VersionGate versions, PartitionReads partitions) {
+public record UserHistory(Stores stores, UserGate gate, PartitionReads partitions) {
   private static final FieldPath USER = FieldPath.of("user");
 
   public Reply read(ReadHistoryRequest request, CallContext context) throws Exception {
@@ -94,7 +91,6 @@ public record UserHistory(
           .withField("as_visitor")
           .toException();
     }
-    versions.require(ClusterVersion.V0_7, "as_visitor");
   }
 
   /** The answer is the same for the times of all messages that are hidden from the user. */

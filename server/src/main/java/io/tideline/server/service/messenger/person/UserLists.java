@@ -1,7 +1,6 @@
 package io.tideline.server.service.messenger.person;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.proto.internal.v1.OwnIds;
 import io.tideline.proto.v1.IdentifierValue;
 import io.tideline.proto.v1.ListConversationsRequest;
@@ -20,7 +19,6 @@ import io.tideline.server.service.conversation.UserRows;
 import io.tideline.server.service.error.FieldPath;
 import io.tideline.server.service.routing.DeliveryStores;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.user.UserGate;
 import io.tideline.server.service.validate.Identifiers;
 import io.tideline.server.service.validate.UserValidator;
@@ -31,7 +29,6 @@ import java.util.List;
 public record UserLists(
     Stores stores,
     UserGate gate,
-    VersionGate versions,
     ConversationCalls conversations,
     MembershipWalks walks,
     UserIndexes indexes,
@@ -69,9 +66,6 @@ public record UserLists(
     DeliveryStores all = stores.requireDelivery(request.getStore(), context);
     ListConversationsRequest.Builder list =
         listOf(all, request.getUser(), context).putAllCounts(request.getCountsMap());
-    if (request.getCountsCount() > 0) {
-      versions.require(ClusterVersion.V0_6, "counts");
-    }
     if (request.hasMessageFilter()) {
       list.setMessageFilter(request.getMessageFilter());
     }
@@ -93,7 +87,6 @@ public record UserLists(
   public Reply feed(ReadFeedRequest request, CallContext context) throws Exception {
     UserValidator.validate(request);
     DeliveryStores all = stores.requireDelivery(request.getStore(), context);
-    versions.require(ClusterVersion.V0_6, "ReadFeed");
     IdentifierValue user = gate.self(all.conversations(), request.getUser(), context);
     context.readWith(all.asDelivered());
     return feeds.read(

@@ -4,7 +4,6 @@ import static io.tideline.proto.v1.ErrorReason.ERROR_REASON_NOT_A_MEMBER;
 
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.NodeSignalServiceGrpc;
@@ -33,7 +32,6 @@ import io.tideline.server.service.read.SyncReads;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.ManyTimelines;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.tail.SignalFeed;
 import io.tideline.server.service.tail.Tails;
 import io.tideline.server.service.user.UserGate;
@@ -50,12 +48,7 @@ import java.util.function.Supplier;
 
 /** SignalService.TailSignals, and the reads of such tails, here or on a replica. Holds no state. */
 public record SignalReads(
-    Stores stores,
-    VersionGate versions,
-    Forwarding forwarding,
-    UserGate gate,
-    SignalBoard board,
-    Tails tails) {
+    Stores stores, Forwarding forwarding, UserGate gate, SignalBoard board, Tails tails) {
   /** Of the changes in one read. It may end one signal beyond. */
   private static final int READ_BYTES_MAX = 128 << 10;
 
@@ -63,7 +56,6 @@ public record SignalReads(
   public OpenStream tail(TailSignalsRequest request, CallContext context, Outbound out) {
     SignalValidator.validate(request);
     StoreDescriptor store = stores.requireConversations(request.getStore(), context);
-    versions.require(ClusterVersion.V0_7, "a tail of signals");
     ReadSignalsRequest.Builder read =
         ReadSignalsRequest.newBuilder().setStore(store.name()).setStoreId(store.storeId());
     if (request.hasUser() || context.isOfAUser()) {

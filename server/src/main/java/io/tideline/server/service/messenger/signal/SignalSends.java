@@ -2,7 +2,6 @@ package io.tideline.server.service.messenger.signal;
 
 import com.google.protobuf.ByteString;
 import io.tideline.lsm.ReadView;
-import io.tideline.manager.ClusterVersion;
 import io.tideline.manager.PartitionDescriptor;
 import io.tideline.manager.StoreDescriptor;
 import io.tideline.proto.internal.v1.PutSignalResponse;
@@ -24,7 +23,6 @@ import io.tideline.server.service.read.MemberReader;
 import io.tideline.server.service.routing.Forwarding;
 import io.tideline.server.service.routing.PartitionReads;
 import io.tideline.server.service.routing.Stores;
-import io.tideline.server.service.routing.VersionGate;
 import io.tideline.server.service.user.UserGate;
 import io.tideline.server.service.validate.SignalValidator;
 import io.tideline.server.service.write.RuleRefusals;
@@ -37,7 +35,6 @@ import org.jspecify.annotations.Nullable;
 public record SignalSends(
     Catalog catalog,
     Stores stores,
-    VersionGate versions,
     Forwarding forwarding,
     UserGate gate,
     SignalBoard board,
@@ -48,7 +45,6 @@ public record SignalSends(
   public Reply send(SendSignalRequest request, CallContext context) throws Exception {
     SignalValidator.validate(request, context.isOfAUser());
     StoreDescriptor store = stores.requireConversations(request.getStore(), context);
-    versions.require(ClusterVersion.V0_7, "a signal");
     Conversation conversation = Conversation.of(store, request.getTimeline());
     IdentifierValue sender = gate.self(store, request.getUser(), context);
     ByteString user = conversation.user(USER, sender, stores.userField(store));

@@ -11,7 +11,10 @@ import java.util.List;
  */
 public enum PreviousRelease {
   V0_1("0.1.0-SNAPSHOT", "17b7109fca181e8d2a62dcf34ca886ee7578b02d", "tideline.release.0.1.0"),
-  V0_2("0.2.0", "448ef821f471944c137293943684cb10b2a339ec", "tideline.previous"),
+  V0_2("0.2.0", "448ef821f471944c137293943684cb10b2a339ec", "tideline.release.0.2.0"),
+
+  /** Release 0.3 calls itself 0.2.0, also in the names of its jars. */
+  V0_3("0.2.0", "6162a357e60e131727d0c6d58640e665014c87cf", "tideline.release.0.3.0"),
 
   /** Release 0.4.0 calls itself 0.2.0, also in the names of its jars. */
   V0_4("0.2.0", "ad21fb41e734db3b861c89ce84fce6ab8433edd0", "tideline.release.0.4.0"),

@@ -42,7 +42,10 @@ final class ReleaseBuild {
 
   private ReleaseBuild() {}
 
-  /** Builds the releases that the gate runs, at the top of a checkout. */
+  /**
+   * Builds the releases that the gate runs, at the top of a checkout: the one that is upgraded
+   * while it serves, one that is upgraded after a full stop, and the one that is copied.
+   */
   public static void main(String[] unused) throws IOException {
     Path checkout = Path.of("").toAbsolutePath();
     for (PreviousRelease release :

@@ -20,8 +20,10 @@ import io.tideline.tools.cli.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -47,10 +49,21 @@ record KeptMessenger(PreviousRelease release) {
   /** Inboxes are not moved: the cluster rebuilds them. */
   static final List<String> DUMPED = List.of("chat_conversations", "chat_memberships");
 
+  /** Every clone has all samples for ever. */
+  private static final long ZIP_BYTES_MAX = 300 << 10;
+
   private static final Duration PATIENCE = Duration.ofMinutes(3);
 
   Path zip() {
     return Path.of("src/test/resources/upgrade/messengers", release + ".zip");
+  }
+
+  /** Returns a clock that goes on from the sample's time, so that nothing in it ever expires. */
+  InstantSource unpack(Path directory) throws IOException {
+    assertThat(Files.size(zip())).isLessThan(ZIP_BYTES_MAX);
+    Archive.unpack(zip(), directory);
+    Instant stop = Instant.parse(Files.readString(directory.resolve(STOP_TIME)));
+    return Clock.offset(Clock.systemUTC(), Duration.between(Instant.now(), stop.plusSeconds(60)));
   }
 
   private boolean has(PreviousRelease features) {

@@ -14,12 +14,9 @@ import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -37,9 +34,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("slow")
 final class KeptMessengerTest {
-
-  /** Every clone has all samples for ever. */
-  private static final long ZIP_BYTES_MAX = 300 << 10;
 
   @TempDir private Path directory;
 
@@ -61,7 +55,7 @@ final class KeptMessengerTest {
   @ParameterizedTest
   @MethodSource("messengers")
   void threeNodesOfAReleaseGoOnAfterAFullStop(KeptMessenger kept) throws Exception {
-    InstantSource clock = unpack(kept);
+    InstantSource clock = kept.unpack(directory);
     TestCluster.Machine machine =
         new TestCluster.Machine(clock, MonotonicClock.SYSTEM, new RealFileSystem());
     try (TestCluster cluster =
@@ -101,7 +95,7 @@ final class KeptMessengerTest {
   }
 
   private void assertMoved(KeptMessenger kept, List<String> commands) throws Exception {
-    InstantSource clock = unpack(kept);
+    InstantSource clock = kept.unpack(directory);
     try (TestNode node = TestNode.start(TestNode.config(directory.resolve("new")), clock)) {
       String endpoint = node.server().info().address().grpcAddress();
       commands.forEach(
@@ -111,14 +105,6 @@ final class KeptMessengerTest {
         assertDelivers(client);
       }
     }
-  }
-
-  /** Returns a clock that goes on from the sample's time, so that nothing in it ever expires. */
-  private InstantSource unpack(KeptMessenger kept) throws IOException {
-    assertThat(Files.size(kept.zip())).isLessThan(ZIP_BYTES_MAX);
-    Archive.unpack(kept.zip(), directory);
-    Instant stop = Instant.parse(Files.readString(directory.resolve(KeptMessenger.STOP_TIME)));
-    return Clock.offset(Clock.systemUTC(), Duration.between(Instant.now(), stop.plusSeconds(60)));
   }
 
   private static TidelineClient connect(String endpoint) {

@@ -89,7 +89,7 @@ final class ArchivedCluster implements AutoCloseable {
     this.cluster =
         new ClusterFixture(directory, size, files, ReadSettings.DEFAULTS, logBacklogBytesMax);
     resources.setBackgroundReadBytesPerSecond(1L << 40);
-    // As on real nodes, which make no backup under cluster version 0.2.
+    // As on real nodes.
     soon()
         .until(
             () ->

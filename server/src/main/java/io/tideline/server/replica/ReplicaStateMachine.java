@@ -274,10 +274,10 @@ final class ReplicaStateMachine implements ReplicatedState {
   }
 
   /**
-   * A node of 0.5 takes no commit notices. It learns with the next message that an entry is
-   * committed, which may come a second later if no more entries follow. A read index by lease sends
-   * one at once, unless there is a lease. It says nothing to a member whose answer to the entry has
-   * not arrived, as is usual for the slower one, so more follow.
+   * A commit notice that no follower awaits is held back, but the others must apply this entry
+   * soon. A read index by lease sends one at once, unless there is a lease. It says nothing to a
+   * member whose answer to the entry has not arrived, as is usual for the slower one, so more
+   * follow.
    */
   private void tellOthers() {
     if (leads()) {

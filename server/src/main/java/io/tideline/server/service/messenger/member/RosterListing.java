@@ -72,9 +72,9 @@ public final class RosterListing {
     ListConversationTtlsResponse.Builder reply =
         ListConversationTtlsResponse.newBuilder().setNextPageToken(tokens.of(page.getNextStart()));
     for (int i = 0; i < page.getConversationsCount(); i++) {
-      long timerMillis = i < page.getTimersMsCount() ? page.getTimersMs(i) : 0;
-      boolean isClosed = i < page.getEndedCount() && page.getEnded(i);
-      boolean hasReactions = i < page.getHasReactionsCount() && page.getHasReactions(i);
+      long timerMillis = page.getTimersMs(i);
+      boolean isClosed = page.getEnded(i);
+      boolean hasReactions = page.getHasReactions(i);
       boolean hasBans = i < page.getErasedBansCount() && !Bans.isEmpty(page.getErasedBans(i));
       if (page.getTtlsMs(i) != 0
           || hasBans

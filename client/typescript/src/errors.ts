@@ -69,16 +69,6 @@ export function invalid(reason: Reason, field: string, found: string, limit: str
   return new TidelineError(reason, `${field} is ${value}, but must be ${limit}`, { field, value, limit });
 }
 
-/** The error for a request that a node before this version has not understood. */
-export function ofOlderNode(what: string, cause?: TidelineError, version = "0.5"): TidelineError {
-  const message = `${what} needs cluster version ${version}; upgrade every node, then finalize`;
-  return new TidelineError("FEATURE_NOT_ACTIVE", message, {
-    limit: version,
-    outcomeUnknown: cause?.outcomeUnknown ?? false,
-    cause,
-  });
-}
-
 export function hasReason(error: unknown, reason: Reason): error is TidelineError {
   return error instanceof TidelineError && error.reason === reason;
 }

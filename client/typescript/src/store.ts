@@ -107,7 +107,7 @@ export class Store<M extends object = Fields> {
     return (await edits.remove(this.#target, "recall", timeline, id, options)).edited;
   }
 
-  /** As `recall`, but it can keep fields, and gives undefined if another call was first. Needs cluster version 0.5. */
+  /** As `recall`, but it can keep fields, and gives undefined if another call was first. */
   async tryRecall(timeline: Timeline, id: Int64, options: edits.RecallOptions = {}): Promise<edits.Edited | undefined> {
     checkOptions(options, names.RECALL);
     const removal = await edits.remove(this.#target, "recall", timeline, id, options);
@@ -119,7 +119,7 @@ export class Store<M extends object = Fields> {
     return (await edits.remove(this.#target, "delete", timeline, id, options)).edited;
   }
 
-  /** As `delete`, but undefined if another call was first. Before cluster version 0.5 it deletes, and then rejects. */
+  /** As `delete`, but undefined if another call was first. */
   async tryDelete(timeline: Timeline, id: Int64, options: edits.EditOptions = {}): Promise<edits.Edited | undefined> {
     checkOptions(options, names.REMOVAL);
     const removal = await edits.remove(this.#target, "delete", timeline, id, options);
@@ -140,7 +140,7 @@ export class Store<M extends object = Fields> {
     await this.#target.caller.call("single", method.deleteTimeline, request, options);
   }
 
-  /** As `deleteTimeline`, but tells whether anything was left to delete. Needs cluster version 0.5. */
+  /** As `deleteTimeline`, but tells whether anything was left to delete. */
   async tryDeleteTimeline(timeline: Timeline, options: CallOptions = {}): Promise<boolean> {
     checkOptions(options, names.CALL);
     const request = { store: this.name, timeline: encodeTimeline(timeline) };

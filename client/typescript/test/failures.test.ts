@@ -275,29 +275,10 @@ test("a tail resumes after a reset and after silence, and ends at damage", async
   assert.deepEqual([...new Set(asked)], [undefined, 1n, 2n]);
 });
 
-test("a node that does not know operations is named as such", async (t) => {
-  const node = await fakeNode(t, {
-    update() {
-      throw refusal(Code.InvalidArgument, ErrorReason.REQUIRED, "set_fields");
-    },
-  });
-  const rooms = connect(t, node).store("rooms");
+test("a removal whose first answer is lost for good is not guessed", async (t) => {
+  const rooms = connect(t, await fakeNode(t, { recall: () => ({}) })).store("rooms");
 
-  await assert.rejects(rooms.update("team", 1, { increment: { n: 1 } }), { reason: "FEATURE_NOT_ACTIVE" });
-  await assert.rejects(rooms.update("team", 1, {}), { reason: "REQUIRED" });
-});
-
-test("a node that does not know JSON values is named as such", async (t) => {
-  const field = 'message.fields["tool"]';
-  const node = await fakeNode(t, {
-    append() {
-      throw refusal(Code.InvalidArgument, ErrorReason.REQUIRED, field);
-    },
-  });
-
-  const appending = connect(t, node).store("rooms").append("team", { tool: null });
-
-  await assert.rejects(appending, { reason: "FEATURE_NOT_ACTIVE", field, outcomeUnknown: false });
+  await assert.rejects(rooms.tryRecall("team", 1), { reason: "OUTCOME_UNKNOWN", outcomeUnknown: true });
 });
 
 test("after a proxy resets a stream, only a write without a key is not repeated", async (t) => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { DeviceState, filter } from "@tideline/client";
-import { UserService } from "../dist/gen/tideline/v1/inbox_pb.js";
+import { MemberService } from "../dist/gen/tideline/v1/members_pb.js";
 import { connect, fakeServices } from "./fake-node.js";
 import { tideline } from "./real-node.js";
 
@@ -147,6 +147,8 @@ test("a step that would lose a condition is refused", async () => {
     [{ by: "ana", edit: { id: 1, set: message, condition: isAdmin } }, "change.edit"],
     [{ by: "ana", recall: { id: 1 }, delete: { id: 1 } }, "change"],
     [{ by: "ana", end: "closed" }, "end"],
+    [{ by: "ana", ban: ["bob"], end: "close" }, "ending"],
+    [{ by: "ana", purgeEarlier: { id: 1 }, end: "close" }, "ending"],
   ];
   for (const [step, field] of wrong) await assert.rejects(chat.change("none", step), { field });
   for (const beside of [{ by: "eve" }, { key: "k" }, { ttlMs: 1000 }] as object[]) {
@@ -226,18 +228,8 @@ test("a home feed merges ordinary authors and celebrities", async () => {
   assert.deepEqual((await feed.home("bob").page(page.next)).items, []);
 });
 
-test("an older node, which ignores anchors and counts, is no answer", async (t) => {
-  const node = await fakeServices(t, (router) =>
-    router.service(UserService, {
-      readHistory: () => ({}),
-      totalUnread: () => ({}),
-      listUserConversations: () => ({}),
-    }),
-  );
-  const old = connect(t, node).messenger("chat");
-  const refusal = { reason: "FEATURE_NOT_ACTIVE" };
-  await assert.rejects(old.around("ana", "team", 5), refusal);
-  await assert.rejects(old.history("ana", "team", { whereMessage: isAdmin }).toArray(), refusal);
-  await assert.rejects(old.unread("ana", { counts: { admins: isAdmin } }), refusal);
-  await assert.rejects(old.conversations("ana", { whereMessage: isAdmin }).toArray(), refusal);
+test("a node of 0.7, which ignores whereShared, is no answer", async (t) => {
+  const node = await fakeServices(t, (router) => router.service(MemberService, { queryMembers: () => ({}) }));
+  const admins = connect(t, node).messenger("chat").roster("team", { whereShared: isAdmin });
+  await assert.rejects(admins.toArray(), { reason: "FEATURE_NOT_ACTIVE", limit: "0.8" });
 });

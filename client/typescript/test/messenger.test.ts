@@ -4,9 +4,7 @@ import { test } from "node:test";
 import { Code } from "@connectrpc/connect";
 import { type DeviceEvent, filter, type Messenger, query } from "@tideline/client";
 import { ErrorReason } from "../dist/gen/tideline/v1/error_pb.js";
-import { SearchService } from "../dist/gen/tideline/v1/search_pb.js";
 import { StoreService } from "../dist/gen/tideline/v1/store_pb.js";
-import { TimelineService } from "../dist/gen/tideline/v1/timeline_pb.js";
 import { connect, fakeNode, fakeServices, refusal, tcpProxy } from "./fake-node.js";
 import { setting, tideline } from "./real-node.js";
 
@@ -186,21 +184,6 @@ test("delivery that was switched off stays off", async (t) => {
   const describeStore = () => ({ store: { options: { deliveryId: 7n } } });
   const node = await fakeServices(t, (router) => router.service(StoreService, { describeStore }));
   await assert.rejects(connect(t, node).messenger("m").createStores(), /was switched off/);
-});
-
-test("what an older node ignores is an error", async (t) => {
-  const node = await fakeServices(t, (router) => {
-    router.service(SearchService, { searchMessages: () => ({}) });
-    router.service(StoreService, { createStore: () => ({ store: { options: {} } }) });
-    router.service(TimelineService, {
-      append: () => Promise.reject(refusal(Code.InvalidArgument, ErrorReason.REQUIRED, "message")),
-    });
-  });
-  const older = connect(t, node);
-  const inactive = { reason: "FEATURE_NOT_ACTIVE" };
-  await assert.rejects(older.messenger("m").search("ana", "tea").page(), inactive);
-  await assert.rejects(older.messenger("m").send("team", "ana", { text: "a" }), inactive);
-  await assert.rejects(older.createStore("s", { id: { name: "string" }, changeRetentionMs: 1000 }), inactive);
 });
 
 test("the roster tells whom to notify", async () => {

@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { Code } from "@connectrpc/connect";
 import {
   type Conversation,
   type DeviceConversation,
@@ -12,11 +11,8 @@ import {
   type Messenger,
   Tideline,
 } from "@tideline/client";
-import { ErrorReason } from "../dist/gen/tideline/v1/error_pb.js";
-import { InboxService } from "../dist/gen/tideline/v1/inbox_pb.js";
-import { TimelineService } from "../dist/gen/tideline/v1/timeline_pb.js";
 import { applyPatch } from "../dist/messenger/patches.js";
-import { connect, fakeServices, refusal, tcpProxy } from "./fake-node.js";
+import { connect, tcpProxy } from "./fake-node.js";
 import { setting, tideline } from "./real-node.js";
 
 const HOUR_MS = 3_600_000;
@@ -225,18 +221,4 @@ test("a patch keeps, drops and adds, and one that does not fit is an error", () 
   assert.deepEqual(patched(1, 0xc4, 1, 2, 7, 8, 1, 1, 0), [0, 7, 8, 197, 199]);
   for (const wrong of [[0x80], [0, 0, 1], [100, 101, 0]])
     assert.throws(() => patched(...wrong), { reason: "INTERNAL" });
-});
-
-test("an older node gives whole positions, and cannot pretend state or a TTL", async (t) => {
-  const node = await fakeServices(t, (router) => {
-    router.service(InboxService, { syncInbox: () => ({ position: new Uint8Array([2]) }) });
-    router.service(TimelineService, {
-      append: () => Promise.reject(refusal(Code.InvalidArgument, ErrorReason.REQUIRED, "message")),
-    });
-  });
-  const older = connect(t, node).messenger("m");
-  assert.equal((await older.sync("ana", { position: "AQ" })).position, "Ag");
-  const inactive = { reason: "FEATURE_NOT_ACTIVE", limit: "0.6" };
-  await assert.rejects(older.sync("ana", { state: true }), inactive);
-  await assert.rejects(older.send("team", "ana", { text: "a" }, { ttlMs: HOUR_MS }), inactive);
 });

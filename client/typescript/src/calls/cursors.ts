@@ -78,7 +78,7 @@ export class CursorCalls {
 
   /**
    * Removes a reader's cursors from up to 1,000 timelines, or from the whole store, and returns how many.
-   * `withDevices` includes the readers "READER/…". It needs the right `manage`, and cluster version 0.5.
+   * `withDevices` includes the readers "READER/…". It needs the right `manage`.
    */
   async remove(
     timelines: readonly Timeline[] | { all: true },

@@ -1,4 +1,4 @@
-import { type Changes, encodeChanges, explainOldNode } from "../data/changes.js";
+import { type Changes, encodeChanges } from "../data/changes.js";
 import type { Filter } from "../data/filters.js";
 import { encodeInt64, encodeTexts, type Int64 } from "../data/scalars.js";
 import { encodeTimeline, type Timeline } from "../data/timelines.js";
@@ -49,10 +49,7 @@ export function update(
     const announce = encodeAnnounce(options);
     const entry = { store, timeline: encodeTimeline(timeline), sequenceId: encodeInt64(id, "sequence_id") };
     const request = { ...entry, ...encodeChanges(changes), announce, condition, expectedRevision, requestId };
-    const reply = await explainOldNode(
-      request,
-      caller.call("repeatable", TimelineService.method.update, request, options),
-    );
+    const reply = await caller.call("repeatable", TimelineService.method.update, request, options);
     const changeId = reply.changeSequenceId || undefined;
     return { revision: reply.revision, values: decodeMessage(reply.values), changeId };
   });
@@ -92,9 +89,12 @@ function encodeAnnounce({ announce }: EditOptions): boolean | undefined {
   throw invalid("OUT_OF_RANGE", "announce", "false", "left out, because readers hear of every edit");
 }
 
-/** Whether the call removed something. A guess for an older cluster would lose or double what callers pop. */
+/**
+ * Whether the call removed something. A stored request id may lack that answer, and a guess would lose or double what
+ * callers pop.
+ */
 export function hasChanged({ changed }: { changed?: boolean | undefined }): boolean {
   if (changed !== undefined) return changed;
-  const message = "the data is gone, but to tell which call removed it needs cluster version 0.5; upgrade and finalize";
-  throw new TidelineError("FEATURE_NOT_ACTIVE", message, { limit: "0.5", outcomeUnknown: true });
+  const message = "the data is gone, but the cluster has no record of which call removed it";
+  throw new TidelineError("OUTCOME_UNKNOWN", message, { outcomeUnknown: true });
 }

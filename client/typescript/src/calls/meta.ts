@@ -1,5 +1,5 @@
 import { create, toBinary } from "@bufbuild/protobuf";
-import { type Changes, encodeChanges, explainOldNode } from "../data/changes.js";
+import { type Changes, encodeChanges } from "../data/changes.js";
 import type { Filter } from "../data/filters.js";
 import { checkOptions } from "../data/options.js";
 import { decodeTime, encodeOptionalInt64, type Int64 } from "../data/scalars.js";
@@ -101,7 +101,7 @@ export class MetaCalls {
     const reply = await (request.operations.length === 0
       ? caller.call("single", method.updateMeta, request, options)
       : withKey(options.key, "request_id", (requestId) =>
-          explainOldNode(request, caller.call("repeatable", method.updateMeta, { ...request, requestId }, options)),
+          caller.call("repeatable", method.updateMeta, { ...request, requestId }, options),
         ));
     return { revision: reply.revision, values: decodeMessage(reply.values) };
   }

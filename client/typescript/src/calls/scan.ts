@@ -4,7 +4,6 @@ import { encodeOptionalInt64, encodeTime, type Int64 } from "../data/scalars.js"
 import { decodeTimeline, encodeTimeline, type Timeline } from "../data/timelines.js";
 import { encodeProjection, type Projection } from "../data/values.js";
 import { ScanDirection, TimelineService } from "../gen/tideline/v1/timeline_pb.js";
-import { EntryKind } from "../gen/tideline/v1/types_pb.js";
 import { invalidPageToken, type Page, type PageOptions, Pages } from "../pages.js";
 import type { Target } from "./target.js";
 
@@ -67,9 +66,7 @@ export function scan<M>({ caller, store }: Target, timeline: Timeline, options: 
     const entries = reply.entries.filter(
       ({ appendTimeMs }) => !(from instanceof Date) || appendTimeMs >= from.getTime(),
     );
-    // A node older than 0.5 sends all kinds.
-    const wanted = entries.filter(({ kind }) => !messagesOnly || kind === EntryKind.MESSAGE);
-    const items = wanted.map((entry) => decodeEntry<M>(name, entry));
+    const items = entries.map((entry) => decodeEntry<M>(name, entry));
     return { items, coverage, next: hasMore ? String(backward ? nextId + 1n : nextId) : undefined };
   });
 }

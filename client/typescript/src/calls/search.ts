@@ -3,7 +3,7 @@ import { decodeEntry, type Entry } from "../data/entries.js";
 import type { Query } from "../data/queries.js";
 import { decodeTimeline, encodeTimeline, encodeTimelines, type encodeUser, type Timeline } from "../data/timelines.js";
 import { encodeProjection, type Fields, type Projection } from "../data/values.js";
-import { invalid, ofOlderNode, promised } from "../errors.js";
+import { invalid, promised } from "../errors.js";
 import * as wire from "../gen/tideline/v1/search_pb.js";
 import { decodePageToken, encodePageToken, type Page, type PageOptions, Pages } from "../pages.js";
 import { decodeMeta, type Meta } from "./meta.js";
@@ -51,7 +51,6 @@ export function search<M>(
       { store, query, user, ...encode(options, token) },
       options,
     );
-    if (user && !reply.forUser) throw ofOlderNode("a search for a user");
     const items = reply.hits.map((hit) => ({
       ...decodeEntry<M>(decodeTimeline(hit.timeline), promised(hit.entry)),
       ...decodeMatch(hit),

@@ -1,5 +1,5 @@
 import { describe, encodeOptionalInt64, encodeText } from "../data/scalars.js";
-import { hasReason, invalid, ofOlderNode, promised, unless } from "../errors.js";
+import { hasReason, invalid, promised, unless } from "../errors.js";
 import { IndexFieldType } from "../gen/tideline/v1/index_pb.js";
 import { IdentifierType, SequenceMode, StoreService } from "../gen/tideline/v1/store_pb.js";
 import type * as wire from "../gen/tideline/v1/store_pb.js";
@@ -137,13 +137,7 @@ function create({ caller, store: name }: Target, options: StoreOptions): Promise
     const { sequenceMode = SequenceMode.DENSE, ...others } = encodeOptions(options);
     const identifierSchema = encodeIdentifier(options.id);
     const request = { name, requestId, identifierSchema, options: { sequenceMode, ...others } };
-    const store = promised((await caller.call("repeatable", method.createStore, request, options)).store);
-    for (const option of ["changes", "delivery", "coldAfterMs", "ownedConsumers"] as const) {
-      if (others[option] && !store.options?.[option]) {
-        throw ofOlderNode(`store ${name} was created without the option ${option}, which`);
-      }
-    }
-    return store;
+    return promised((await caller.call("repeatable", method.createStore, request, options)).store);
   });
 }
 

@@ -1,5 +1,5 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import { invalid, TidelineError } from "../errors.js";
+import { invalid } from "../errors.js";
 import type { FieldOperationSchema } from "../gen/tideline/v1/operation_pb.js";
 import { encodeTexts, type Int64 } from "./scalars.js";
 import { encodeMap, encodeValue, type Typed } from "./values.js";
@@ -18,7 +18,7 @@ export interface Changes {
 
 type Operation = MessageInitShape<typeof FieldOperationSchema>;
 
-/** Only what needs them is sent as operations, because a cluster below version 0.4 refuses those. */
+/** Changes that only set and remove have a form of their own, unless the request `needsOperations`. */
 export function encodeChanges(changes: Changes, needsOperations = false) {
   const removeFields = encodeTexts(changes.remove ?? [], "remove_fields");
   const ofValues = (name: "set" | "setIfAbsent" | "increment") =>
@@ -45,22 +45,4 @@ export function encodeChanges(changes: Changes, needsOperations = false) {
   const twice = names.find((name, index) => name === names[index + 1]);
   if (twice !== undefined) throw invalid("INVALID_NAME", "operations", twice, "named by one change only");
   return { operations };
-}
-
-/** A node that does not know operations sees an update without changes. */
-export async function explainOldNode<T>(changes: { operations: unknown[] }, update: Promise<T>): Promise<T> {
-  try {
-    return await update;
-  } catch (cause) {
-    const isEmpty = cause instanceof TidelineError && cause.reason === "REQUIRED" && cause.field === "set_fields";
-    if (!isEmpty || changes.operations.length === 0) throw cause;
-    const { outcomeUnknown } = cause;
-    const message = "these changes need cluster version 0.4; upgrade every node, then finalize";
-    throw new TidelineError("FEATURE_NOT_ACTIVE", message, {
-      field: "operations",
-      limit: "0.4",
-      outcomeUnknown,
-      cause,
-    });
-  }
 }

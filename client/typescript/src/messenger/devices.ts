@@ -5,7 +5,6 @@ import type { Filter } from "../data/filters.js";
 import { decodeTime } from "../data/scalars.js";
 import { decodeTimeline, encodeUser } from "../data/timelines.js";
 import type { Fields } from "../data/values.js";
-import { ofOlderNode } from "../errors.js";
 import * as wire from "../gen/tideline/v1/inbox_pb.js";
 import { decodePosition, encodePosition } from "../pages.js";
 import type { CallOptions } from "../rpc/caller.js";
@@ -22,14 +21,14 @@ export interface DeviceOptions extends Pick<CallOptions, "signal" | "traceparent
 }
 
 export interface StateOptions extends DeviceOptions {
-  /** Also brings the user's list, for a `DeviceState`. Any position will do. Needs cluster version 0.6. */
+  /** Also brings the user's list, for a `DeviceState`. Any position will do. */
   state: true;
   /**
    * For a quick first screen, 0 to 1,000. A device that is new or far behind gets the newest conversations first, each
    * with at most so many messages.
    */
   recent?: number;
-  /** Last messages and unread counts leave out what does not match, as in `conversations`. Needs cluster version 0.7. */
+  /** Last messages and unread counts leave out what does not match, as in `conversations`. */
   whereMessage?: Filter;
 }
 
@@ -112,11 +111,9 @@ function encode(store: string, user: string, options: AnyOptions) {
   };
 }
 
-/** Moves the request's position past the reply. An older node sends whole positions. */
+/** Moves the request's position past the reply. */
 function advance<M>(user: string, request: ReturnType<typeof encode>, reply: wire.SyncInboxResponse): StatePage<M> {
-  if (request.withState && !reply.withState) throw ofOlderNode("the option state", undefined, "0.6");
-  if (request.messageFilter && !reply.isFiltered) throw ofOlderNode("the option whereMessage", undefined, "0.7");
-  request.position = reply.position.length > 0 ? reply.position : applyPatch(request.position, reply.positionPatch);
+  request.position = applyPatch(request.position, reply.positionPatch);
   const events = reply.events.map((event) => decodeStateEvent<M>(event) ?? decodeEvent<M>(user, event));
   return { events, position: decodePosition(request.position), hasMore: reply.hasMore };
 }

@@ -88,7 +88,7 @@ export class Feed<M extends object = Fields> {
     return this.messenger.feed(user, options);
   }
 
-  /** An author's public page as any user sees it, with that user's own reactions. For accounts; needs cluster version 0.7. */
+  /** An author's public page as any user sees it, with that user's own reactions. For accounts. */
   posts(user: string, author: string, options: HistoryOptions = {}): Pages<Entry<M>> {
     checkOptions(options, names.HISTORY);
     if (options.asVisitor === false) throw invalid("OUT_OF_RANGE", "asVisitor", "false", "true or left out");

@@ -4,7 +4,7 @@ import { decodeEntry, type Entry } from "../data/entries.js";
 import type { Filter } from "../data/filters.js";
 import { decodeTime, encodeInt64, encodeOptionalInt64, encodeText, encodeTime, type Int64 } from "../data/scalars.js";
 import { decodeTimeline, encodeTimeline, encodeUser } from "../data/timelines.js";
-import { invalid, ofOlderNode, promised } from "../errors.js";
+import { invalid, promised } from "../errors.js";
 import { UserService } from "../gen/tideline/v1/inbox_pb.js";
 import { decodePageToken, encodePageToken, invalidPageToken, type Page, type PageOptions, Pages } from "../pages.js";
 import { ownWritesOf } from "./own-writes.js";
@@ -13,11 +13,11 @@ import type { MembershipFilter } from "./users.js";
 export interface HistoryOptions extends PageOptions {
   /** Only smaller ids. */
   before?: Int64;
-  /** Goes the other way: the messages from this id on, oldest first. Needs nodes of 0.6, as the next. */
+  /** Goes the other way: the messages from this id on, oldest first. */
   from?: Int64;
   /** Only messages that match, such as a thread. A page may then be short, and not be the last. */
   whereMessage?: Filter;
-  /** All messages, whether the user is a member or not, as on a public page. For accounts; needs cluster version 0.7. */
+  /** All messages, whether the user is a member or not, as on a public page. For accounts. */
   asVisitor?: boolean;
 }
 
@@ -65,10 +65,6 @@ async function read<M>(
   const { whereMessage: filter, pageSize: limit, asVisitor } = options;
   const request = { store, user: encodeUser(user), timeline: encodeTimeline(conversation), limit, filter, ...place };
   const reply = await caller.call("read", method.readHistory, { ...request, asVisitor }, options);
-  if (asVisitor && !reply.asVisitor) throw ofOlderNode("the option asVisitor", undefined, "0.7");
-  if ((place.start ?? filter) && !reply.isAnchored) {
-    throw ofOlderNode("a history with this start or a filter", undefined, "0.6");
-  }
   return {
     items: reply.entries.map((entry) => decodeEntry<M>(conversation, entry)),
     before: reply.nextBeforeSequenceId || undefined,

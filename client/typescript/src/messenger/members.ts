@@ -4,7 +4,7 @@ import type { Filter } from "../data/filters.js";
 import { encodeInt64, encodeOptionalInt64, encodeTexts, type Int64 } from "../data/scalars.js";
 import { encodeTimeline, encodeUser } from "../data/timelines.js";
 import { decodeMessage, encodeMessage, type Fields } from "../data/values.js";
-import { invalid, ofOlderNode, TidelineError } from "../errors.js";
+import { invalid, TidelineError } from "../errors.js";
 import { MemberService } from "../gen/tideline/v1/members_pb.js";
 import { decodePageToken, encodePageToken, type PageOptions, Pages } from "../pages.js";
 import type { CallOptions } from "../rpc/caller.js";
@@ -48,7 +48,7 @@ export interface RosterOptions extends PageOptions {
   unread?: boolean;
   /** Leaves out who has sent the message `at`, which gives its recipients. */
   withoutSender?: boolean;
-  /** Instead of the members, the banned users. Needs cluster version 0.7. */
+  /** Instead of the members, the banned users. */
   banned?: boolean;
 }
 
@@ -171,9 +171,11 @@ export function roster({ caller, store }: Target, conversation: string, options:
   return new Pages(async (token) => {
     const page = { ...request, pageToken: encodePageToken(token) };
     const reply = await caller.call("read", method.queryMembers, page, options);
-    if (options.banned && reply.members.some(({ banned }) => !banned))
-      throw ofOlderNode("the option banned", undefined, "0.7");
-    if (options.whereShared && !reply.testedShared) throw ofOlderNode("the option whereShared", undefined, "0.8");
+    // A node of 0.7 ignores the filter, and lists all members.
+    if (options.whereShared && !reply.testedShared) {
+      const message = "the option whereShared needs cluster version 0.8; upgrade every node, then finalize";
+      throw new TidelineError("FEATURE_NOT_ACTIVE", message, { limit: "0.8" });
+    }
     const items = reply.members.map(({ user, fields, cursorSequenceId, present, shared, banned }) => ({
       user: String(user?.kind.value),
       fields: decodeMessage(fields),

@@ -36,8 +36,7 @@ type WithoutState = devices.DeviceOptions & { state?: false };
 const TYPING_TTL_MS = 6000;
 
 /**
- * Conversations whose messages the cluster delivers to their members' devices, once and in order. It is cheap to make,
- * and needs cluster version 0.5.
+ * Conversations whose messages the cluster delivers to their members' devices, once and in order. It is cheap to make.
  *
  * @typeParam M the shape of its messages, which nothing checks at run time
  */
@@ -63,7 +62,7 @@ export class Messenger<M extends object = Fields> {
     return this;
   }
 
-  /** Replaces the rules of all conversations; `{}` removes them. Needs the right to manage, and cluster version 0.7. */
+  /** Replaces the rules of all conversations; `{}` removes them. Needs the right to manage. */
   async setRules(rules: MessengerRules, options: CallOptions = {}): Promise<void> {
     checkOptions(options, names.CALL);
     checkOptions(rules, names.RULES, "rules");
@@ -98,7 +97,7 @@ export class Messenger<M extends object = Fields> {
 
   /**
    * Checks conditions and changes members, roles, meta and messages, all in one atomic step. A step that is refused
-   * changes nothing, and the error's `field` names the condition. Needs cluster version 0.6; an older node refuses it.
+   * changes nothing, and the error's `field` names the condition.
    */
   async change(
     conversation: string,
@@ -118,7 +117,7 @@ export class Messenger<M extends object = Fields> {
 
   /**
    * Changes the application's fields of a present or former member, such as "muted". It grants no access: a stranger
-   * is NOT_A_MEMBER. Guards do not see these fields, so give a role with the `share` of a step. Needs cluster version 0.6.
+   * is NOT_A_MEMBER. Guards do not see these fields, so give a role with the `share` of a step.
    */
   async updateMember(
     conversation: string,
@@ -131,13 +130,13 @@ export class Messenger<M extends object = Fields> {
     return members.update(this.#target, conversation, user, changes, options);
   }
 
-  /** Members with their fields and cursors, by name. Needs cluster version 0.6. */
+  /** Members with their fields and cursors, by name. */
   roster(conversation: string, options: members.RosterOptions = {}): Pages<members.RosterMember> {
     checkOptions(options, names.ROSTER);
     return members.roster(this.#target, conversation, options);
   }
 
-  /** Counts a message's recipients, and those who have read it. Needs cluster version 0.6. */
+  /** Counts a message's recipients, and those who have read it. */
   async readBy(conversation: string, id: Int64, options: CallOptions = {}): Promise<members.ReadBy> {
     checkOptions(options, names.CALL);
     return members.readBy(this.#target, conversation, id, options);
@@ -158,7 +157,7 @@ export class Messenger<M extends object = Fields> {
     return members.setTtl(this.#target, conversation, ttlMs, options);
   }
 
-  /** Later messages disappear at this age; 0 switches it off. Earlier ones keep theirs. Needs cluster version 0.6. */
+  /** Later messages disappear at this age; 0 switches it off. Earlier ones keep theirs. */
   async setTimer(conversation: string, timerMs: number, options: CallOptions = {}): Promise<void> {
     checkOptions(options, names.CALL);
     return members.setTimer(this.#target, conversation, timerMs, options);
@@ -199,7 +198,7 @@ export class Messenger<M extends object = Fields> {
 
   /**
    * Adds a member's reaction, such as "like" or an emoji. A message takes any number, of up to 64 kinds, and its entry's
-   * `reactions` count them. Needs cluster version 0.6, as the next two do.
+   * `reactions` count them.
    */
   addReaction(
     conversation: string,
@@ -235,7 +234,7 @@ export class Messenger<M extends object = Fields> {
     return cursor;
   }
 
-  /** Deletes up to 1,000 messages for this user alone. Needs cluster version 0.6, as the next two do. */
+  /** Deletes up to 1,000 messages for this user alone. */
   async hide(conversation: string, user: string, ids: readonly Int64[], options: CallOptions = {}): Promise<void> {
     checkOptions(options, names.CALL);
     return users.hide(this.#target, conversation, user, { ids }, options);
@@ -255,7 +254,7 @@ export class Messenger<M extends object = Fields> {
 
   /**
    * Shows that a member types, for six seconds. Call it again every three while they do. It is the signal "typing".
-   * Signals live only in memory, and need cluster version 0.7.
+   * Signals live only in memory.
    */
   async typing(conversation: string, user: string, options: CallOptions = {}): Promise<void> {
     checkOptions(options, names.CALL);
@@ -328,7 +327,7 @@ export class Messenger<M extends object = Fields> {
     return history.history<M>(this.#target, user, conversation, options);
   }
 
-  /** One page of the history around a message or a date, as for a search hit. Needs nodes of 0.6. */
+  /** One page of the history around a message or a date, as for a search hit. */
   async around(
     user: string,
     conversation: string,
@@ -339,7 +338,7 @@ export class Messenger<M extends object = Fields> {
     return history.around<M>(this.#target, user, conversation, place, options);
   }
 
-  /** The delivered messages of all conversations that the user is in, newest first. Needs cluster version 0.6. */
+  /** The delivered messages of all conversations that the user is in, newest first. */
   feed(user: string, options: history.FeedOptions = {}): Pages<Entry<M>> {
     checkOptions(options, names.FEED);
     return history.feed<M>(this.#target, user, options);

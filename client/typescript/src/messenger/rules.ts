@@ -1,6 +1,5 @@
 import type { Target } from "../calls/target.js";
 import type { Filter } from "../data/filters.js";
-import { ofOlderNode, TidelineError } from "../errors.js";
 import { StoreService } from "../gen/tideline/v1/store_pb.js";
 import type { CallOptions } from "../rpc/caller.js";
 
@@ -18,10 +17,5 @@ export interface MessengerRules {
 export async function setRules({ caller, store }: Target, given: MessengerRules, options: CallOptions): Promise<void> {
   const rules = { memberFilter: given.ifMember, metaFilter: given.ifMeta };
   const request = { name: store, updateFields: ["rules"], options: { rules } };
-  try {
-    await caller.call("repeatable", StoreService.method.alterStore, request, options);
-  } catch (error) {
-    const isOlder = error instanceof TidelineError && error.field.startsWith("update_fields");
-    throw isOlder ? ofOlderNode("setRules", error, "0.7") : error;
-  }
+  await caller.call("repeatable", StoreService.method.alterStore, request, options);
 }

@@ -4,7 +4,7 @@ import type { Target } from "../calls/target.js";
 import { encodeInt64, encodeOptionalInt64, type Int64 } from "../data/scalars.js";
 import { encodeTimeline, encodeUser } from "../data/timelines.js";
 import { encodeMessage } from "../data/values.js";
-import { hasReason, ofOlderNode, TidelineError } from "../errors.js";
+import { TidelineError } from "../errors.js";
 import { DeliveryService } from "../gen/tideline/v1/members_pb.js";
 import { TimelineService } from "../gen/tideline/v1/timeline_pb.js";
 import type { Attempt } from "../rpc/attempt.js";
@@ -15,7 +15,7 @@ import { noteOwnWrite } from "./own-writes.js";
 export interface SendOptions extends CallOptions, Pick<AppendOptions, "key"> {
   /** Also waits until the inboxes have the message, with a timeout of its own. See `waitError`. */
   wait?: boolean;
-  /** The message disappears at this age, or by a shorter timer. At least 1,000; needs cluster version 0.6. */
+  /** The message disappears at this age, or by a shorter timer. At least 1,000. */
   ttlMs?: number;
 }
 
@@ -68,13 +68,7 @@ function append(
     const request = { store, timeline: encodeTimeline(conversation), ...content, messageKey };
     const times = attemptTimes();
     const work = (attempt: Attempt) => attempt.send(TimelineService.method.append, { ...request, ...times() });
-    try {
-      return decodeAppended(await caller.retry("repeatable", options, work));
-    } catch (error) {
-      // An older node discards a member's message, and misses the plain one.
-      if (!hasReason(error, "REQUIRED") || error.field !== "message") throw error;
-      throw ttlMs === undefined ? ofOlderNode("a send", error) : ofOlderNode("a send with ttlMs", error, "0.6");
-    }
+    return decodeAppended(await caller.retry("repeatable", options, work));
   });
 }
 

@@ -12,7 +12,7 @@ import {
   type StoreOptions,
 } from "../calls/stores.js";
 import { encodeOptionalInt64 } from "../data/scalars.js";
-import { ofOlderNode, promised, TidelineError, unless } from "../errors.js";
+import { hasReason, promised, TidelineError, unless } from "../errors.js";
 import { MemberService } from "../gen/tideline/v1/members_pb.js";
 import { type Store, StoreSchema, StoreService } from "../gen/tideline/v1/store_pb.js";
 import type { Caller, CallOptions } from "../rpc/caller.js";
@@ -130,9 +130,7 @@ export class Setup {
         (await this.caller.call("repeatable", StoreService.method.alterStore, request, this.options)).store,
       );
     } catch (error) {
-      if (!(error instanceof TidelineError)) throw error;
-      if (error.field.startsWith("update_fields")) throw ofOlderNode("delivery", error);
-      if (error.reason !== "CONDITION_FAILED") throw error;
+      if (!hasReason(error, "CONDITION_FAILED")) throw error;
       const present = await this.#describe(store.name);
       if (equals(StoreSchema, present, store)) throw error;
       return present;

@@ -26,7 +26,7 @@ export interface ConversationView<M = Fields> {
   row: Conversation<M>;
   /** False once the user has left. */
   member: boolean;
-  /** Why they are no member: they were removed, or the conversation has ended. Set from cluster version 0.7 on. */
+  /** Why they are no member: they were removed, or the conversation has ended. */
   departure?: "removed" | "closed" | "dissolved";
   /** Set while `change` has banned them. */
   banned?: true;

@@ -19,7 +19,7 @@ export interface MessageTarget {
   onlyIf?: Filter;
   /** With `by`, only that user's messages change, except for counters and their own reactions. This forbids those too. */
   onlyOwn?: boolean;
-  /** Lets `by` change the messages of others if their shared fields match, as an admin's do. Needs cluster version 0.7. */
+  /** Lets `by` change the messages of others if their shared fields match, as an admin's do. */
   onlyOwnOr?: Filter;
 }
 
@@ -40,10 +40,7 @@ export interface ConversationChange<M = Fields> {
   ifMeta?: Filter;
   /** The conversation must not exist yet. `by` must then join. */
   ifNew?: boolean;
-  /**
-   * The shared fields of each user in `share`, `leave` and `ban` must match. Whoever is no member has no fields.
-   * Needs cluster version 0.7, as the next two, `purgeEarlier` and `ban`.
-   */
+  /** The shared fields of each user in `share`, `leave` and `ban` must match. Whoever is no member has no fields. */
   ifTargets?: Filter;
   /** Takes the step whatever `setRules` has set. */
   ignoreRules?: boolean;
@@ -132,12 +129,6 @@ function encodeStep(given: ConversationChange<object>) {
   if (ending === undefined) throw invalid("OUT_OF_RANGE", "end", String(given.end), "close or dissolve");
   const users = (names: readonly string[] = [], field: string) =>
     [...new Set(encodeTexts(names, field))].map((user) => encodeUser(user));
-  const [update, ban, unban] = [encodeUpdate(given), users(given.ban, "ban"), users(given.unban, "unban")];
-  const newer = [given.ifTargets, given.ignoreRules, update?.orMember, update?.purgeEarlier, ban.length, unban.length];
-  // An older node would end the conversation, and ignore the rest.
-  if (given.end && (update?.purgeEarlier === true || ban.length + unban.length > 0)) {
-    throw invalid("MALFORMED_REQUEST", "end", given.end, "not beside ban, unban or a purge");
-  }
   return {
     guard: {
       // A user who is undefined by mistake must not act as the system.
@@ -150,19 +141,18 @@ function encodeStep(given: ConversationChange<object>) {
     },
     join: users(given.join, "join"),
     remove: users(given.leave, "leave"),
-    ban,
-    unban,
+    ban: users(given.ban, "ban"),
+    unban: users(given.unban, "unban"),
     withHistory: given.withHistory,
     members: Object.entries(given.share ?? {}).map(([user, changes]) => ({
       user: encodeUser(user),
       operations: encodeChanges(changes, true).operations,
     })),
     meta: encodeChanges(given.meta ?? {}, true).operations,
-    update,
+    update: encodeUpdate(given),
     message: given.message && encodeMessage(given.message, "message"),
     messageTtlMs: encodeOptionalInt64(given.ttlMs, "ttlMs"),
-    // A node before 0.7 refuses this ending, and would ignore the newer parts.
-    ending: ending === Ending.UNSPECIFIED && newer.some(Boolean) ? Ending.NONE : ending,
+    ending,
   };
 }
 

@@ -4,7 +4,7 @@ import type { Filter } from "../data/filters.js";
 import { decodeTime, encodeInt64, encodeOptionalInt64, type Int64 } from "../data/scalars.js";
 import { encodeTimeline, encodeUser } from "../data/timelines.js";
 import { encodeMap } from "../data/values.js";
-import { ofOlderNode, promised, unless } from "../errors.js";
+import { promised, unless } from "../errors.js";
 import { type EraseResponse, ErasureService } from "../gen/tideline/v1/erasure_pb.js";
 import { UserService } from "../gen/tideline/v1/inbox_pb.js";
 import { encodePageToken, type PageOptions, Pages } from "../pages.js";
@@ -23,7 +23,7 @@ export interface UserListOptions extends MembershipFilter {
    * edits, recalls and meta then show only once they are delivered. This client's sends and read marks show at once.
    */
   fromInbox?: boolean;
-  /** Only entries that match are messages, and can be the last or unread. Needs nodes of 0.6, as the next. */
+  /** Only entries that match are messages, and can be the last or unread. */
   whereMessage?: Filter;
   /** Up to four further counts of unread messages by name, such as of mentions. `whereMessage` does not limit them. */
   counts?: Record<string, Filter>;
@@ -49,7 +49,7 @@ export interface EraseUserOptions extends CallOptions {
 export interface ErasureReport {
   /** The targets whose restores leave the user out. */
   backupTargets: string[];
-  /** Targets that a node before 0.8 could not update, with the reasons. Later nodes fail with ERASURE_BLOCKED instead. */
+  /** Targets that a node of 0.7 could not update, with the reasons. Later nodes fail with ERASURE_BLOCKED instead. */
   missedBackupTargets: Record<string, string>;
   /** Backups until this time may be in targets that neither list has. */
   unlistedBackupsUntil: Date | undefined;
@@ -69,8 +69,7 @@ export function conversations<M>(
   return new Pages(async (token) => {
     const ownWrites = fromInbox ? ownWritesOf({ caller, store }, user) : [];
     const page = { ...request, pageToken: encodePageToken(token), ownWrites };
-    const call = async (rest: CallOptions) =>
-      obeyed(options, await caller.call("read", method.listUserConversations, page, rest));
+    const call = (rest: CallOptions) => caller.call("read", method.listUserConversations, page, rest);
     return conversationPage<M>(caller, options, call, options.counts);
   });
 }
@@ -84,7 +83,7 @@ export async function unread(
   const ownWrites = fromInbox ? ownWritesOf({ caller, store }, user) : [];
   // TotalUnread calls this flag as_delivered.
   const request = { store, ...encodeSelection(user, options), asDelivered: fromInbox, ownWrites };
-  const reply = obeyed(options, await caller.call("read", method.totalUnread, request, options));
+  const reply = await caller.call("read", method.totalUnread, request, options);
   const { conversations, capped } = reply;
   return { messages: Number(reply.messages), conversations, capped, ...decodeCounts(options.counts, reply.counts) };
 }
@@ -93,11 +92,6 @@ function encodeSelection(user: string, options: UserListOptions) {
   const { whereMember, whereMessage, counts = {} } = options;
   const named = encodeMap(counts, "counts", (filter) => filter as Filter);
   return { user: encodeUser(user), membershipFilter: whereMember, messageFilter: whereMessage, counts: named };
-}
-
-function obeyed<R extends { isFiltered: boolean }>({ whereMessage, counts = {} }: UserListOptions, reply: R): R {
-  if (reply.isFiltered || (!whereMessage && Object.keys(counts).length === 0)) return reply;
-  throw ofOlderNode("whereMessage or counts", undefined, "0.6");
 }
 
 export async function hide(

@@ -48,9 +48,6 @@ const HTTP_REFUSAL = /^HTTP (400|413|431)$/;
 /** HTTP/2 tells that nobody has begun the request, as a proxy does at its limits. */
 const NOT_TAKEN = /^(Stream|http\/2 stream) closed with error code (NGHTTP2_)?REFUSED_STREAM/;
 
-/** This client sends no value without a kind. A node that misses one does not know JSON values. */
-const VALUE = /(fields\[".*"]|\.comparison\.value)$/s;
-
 /** The error of an attempt that may have reached the node. */
 export function ofCall(error: ConnectError, kind: CallKind, address: string): TidelineError {
   const [detail] = error.findDetails(ErrorDetailSchema);
@@ -90,10 +87,6 @@ function ofDetail(detail: ErrorDetail, code: number, message: string, kind: Call
   const { field, value, limit, traceId } = detail;
   const isKnown = detail.reason !== ErrorReason.UNSPECIFIED && detail.reason in ErrorReason;
   const reason = isKnown ? (ErrorReason[detail.reason] as Reason) : "OTHER";
-  if (reason === "REQUIRED" && VALUE.test(field)) {
-    const advice = "a JSON value needs cluster version 0.4; upgrade every node, then finalize";
-    return new TidelineError("FEATURE_NOT_ACTIVE", advice, { field, limit: "0.4" });
-  }
   const retryAfterMs = Number(detail.retryAfterMs);
   return new TidelineError(reason, message, {
     field,

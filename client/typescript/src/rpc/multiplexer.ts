@@ -22,8 +22,8 @@ const WAITING_METHODS = new Set(["AwaitDelivery", "EraseUser", "ReadChanges"]);
 
 /**
  * Chooses for each request to a node between a shared stream and a call of its own, which costs several times the rest
- * of an append. A busy or steady client opens a stream, and uses it once the node has answered on it. So an old node,
- * or a proxy that does not stream, needs no case of its own: calls stay plain.
+ * of an append. A busy or steady client opens a stream, and uses it once the node has answered on it. So a proxy
+ * that does not stream needs no case of its own: calls stay plain.
  */
 export class Multiplexer {
   #inFlight = 0;

@@ -5,7 +5,7 @@ from uuid import UUID
 import pytest
 
 import tideline
-from tideline import Field, InvalidRequestError, _values, query
+from tideline import Field, InvalidRequestError, query
 
 
 @pytest.mark.parametrize(
@@ -27,12 +27,6 @@ def test_values_keep_their_python_types(store, room):
     message = {"a": 1, "b": 1.0, "c": True, "d": {"a": 1, "b": 1.0, "c": True}}
     read = store.get(room, store.append(room, message).id)
     assert repr(read.message) == repr(message)
-
-
-def test_a_node_that_sees_a_value_without_a_kind_is_too_old_for_json(store, room, monkeypatch):
-    monkeypatch.setattr(_values, "_fill_value", lambda *_: None)
-    with pytest.raises(tideline.TidelineError, match=r'FEATURE_NOT_ACTIVE.*fields\["tool"]'):
-        store.append(room, {"tool": None})
 
 
 def test_a_string_is_not_taken_for_a_list_of_its_letters(store, room):

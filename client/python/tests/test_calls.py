@@ -5,6 +5,7 @@ import pytest
 
 import tideline
 from tideline import Field, Gap, GeoPoint, Remove, query
+from tideline.v1.timeline_pb2 import RecallResponse
 
 
 def ids(entries):
@@ -169,6 +170,12 @@ def test_the_second_removal_can_tell(store, room):
     assert store.try_recall(room, 1, keep="replies") is None
     assert store.get(room, 1).message == {"replies": 1}
     assert [store.try_delete_timeline(room), store.try_delete_timeline(room)] == [True, False]
+
+
+def test_a_removal_whose_first_answer_is_lost_for_good_is_not_guessed(store, room, monkeypatch):
+    monkeypatch.setattr(store._caller, "call", lambda *_: RecallResponse())
+    with pytest.raises(tideline.TidelineError, match=r"OUTCOME_UNKNOWN.*may or may not"):
+        store.try_recall(room, 1)
 
 
 def test_cursors(store, test, room):

@@ -6,6 +6,7 @@ import pytest
 import tideline
 from tideline import Field, Increment, ReactionCount, query
 from tideline.messenger import Delete, Edit, PurgeEarlier, ReadBy, Recall
+from tideline.v1.members_pb2 import QueryMembersResponse
 
 IS_ADMIN = {"role": "admin"}
 
@@ -43,6 +44,18 @@ def test_a_step_checks_its_guard_and_changes_all_or_nothing(chat):
     assert chat.describe("team").closed
     with pytest.raises(tideline.TidelineError, match="CONVERSATION_CLOSED"):
         chat.send("team", "bob", {"text": "hello?"})
+
+
+@pytest.mark.parametrize("part", [{"ban": ["bob"]}, {"purge_earlier": PurgeEarlier(1)}])
+def test_an_end_is_refused_beside_a_part_that_it_would_lose(chat, part):
+    with pytest.raises(tideline.InvalidRequestError, match="MALFORMED_REQUEST: ending"):
+        chat.change("none", end="close", **part)
+
+
+def test_a_node_of_0_7_which_ignores_where_shared_is_no_answer(chat, monkeypatch):
+    monkeypatch.setattr(chat._caller, "call", lambda *_: QueryMembersResponse())
+    with pytest.raises(tideline.TidelineError, match=r"FEATURE_NOT_ACTIVE.*version 0\.8"):
+        chat.roster("team", where_shared=IS_ADMIN).page()
 
 
 def test_rules_hold_for_a_plain_send_and_a_ban_lasts(client):

@@ -7,7 +7,7 @@ from datetime import timedelta
 import pytest
 
 import tideline
-from tideline._device_pages import device_page, state_page
+from tideline._device_pages import device_page
 from tideline.v1.inbox_pb2 import SyncInboxRequest, SyncInboxResponse
 
 HOUR = timedelta(hours=1)
@@ -112,10 +112,3 @@ def test_a_patch_keeps_drops_and_adds_and_must_fit():
     for wrong in [0x80], [0, 0, 1], [100, 101, 0]:
         with pytest.raises(tideline.TidelineError, match="does not fit"):
             patched(*wrong)
-
-
-def test_an_older_node_gives_whole_positions_and_no_state():
-    request, reply = SyncInboxRequest(position=b"old"), SyncInboxResponse(position=b"new")
-    assert device_page(request, reply).position == b"new"
-    with pytest.raises(tideline.TidelineError, match=r"needs cluster version 0\.6"):
-        state_page(request, reply)

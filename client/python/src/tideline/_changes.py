@@ -3,7 +3,6 @@
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from tideline._errors import TidelineError
 from tideline._values import Name, encode_fields, encode_strings, encode_text, encode_value
 from tideline.v1.members_pb2 import UpdateMemberRequest
 from tideline.v1.meta_pb2 import UpdateMetaRequest
@@ -45,7 +44,7 @@ class RemoveFromSet:
 
 
 def needs_operations(changes: Mapping[str, object]) -> bool:
-    """Setting and removing have a form of their own, which clusters before 0.4 accept too."""
+    """Setting and removing have a form of their own."""
     operations = (Increment, SetIfAbsent, AddToSet, RemoveFromSet)
     return any(isinstance(change, operations) for change in changes.values())
 
@@ -89,13 +88,3 @@ def _operation(change: object, field: str) -> FieldOperation:
             return FieldOperation(remove_from_set=strings)
         case _:
             return FieldOperation(set=encode_value(change, f"{field}.set"))
-
-
-def explain_old_node(request: UpdateRequest | UpdateMetaRequest, error: TidelineError) -> None:
-    """An older node does not see operations, and answers that there is nothing to change."""
-    if request.operations and (error.reason, error.field) == ("REQUIRED", "set_fields"):
-        inactive = TidelineError("this update needs cluster version 0.4; upgrade and finalize")
-        inactive.reason, inactive.status = "FEATURE_NOT_ACTIVE", "FAILED_PRECONDITION"
-        inactive.field, inactive.limit = "operations", "0.4"
-        inactive.outcome_unknown, inactive.key = error.outcome_unknown, error.key
-        raise inactive from error

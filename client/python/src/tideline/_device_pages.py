@@ -46,10 +46,6 @@ def device_page(request: wire.SyncInboxRequest, reply: wire.SyncInboxResponse) -
 
 
 def state_page(request: wire.SyncInboxRequest, reply: wire.SyncInboxResponse) -> StatePage:
-    if not reply.with_state:
-        raise _errors.older_node("the option state", "0.6")
-    if request.HasField("message_filter") and not reply.is_filtered:
-        raise _errors.older_node("the option where_message", "0.7")
     user = request.user.string_value
     events = [
         _state_event(each) if each.kind in _STATE_KINDS else _event(user, each)
@@ -94,8 +90,6 @@ def _view(view: wire.ConversationView) -> ConversationView:
 
 
 def _position(request: wire.SyncInboxRequest, reply: wire.SyncInboxResponse) -> bytes:
-    if reply.position:  # An older node sends no patches.
-        return reply.position
     previous, patch = BytesIO(request.position), BytesIO(reply.position_patch)
     parts: list[bytes] = []
     size = len(reply.position_patch)

@@ -1,6 +1,5 @@
 """The errors of calls, and what each says about a retry."""
 
-import re
 from collections.abc import Sequence
 from enum import Enum, auto
 from typing import Any
@@ -128,9 +127,6 @@ _NEVER_SENT = (
 # A stream that a proxy has reset, or whose connection broke, may have the status of a bug.
 _BROKEN = ("Received RST_STREAM", "Stream removed")
 
-# This client sends no value without a kind. A node that misses one does not know JSON values.
-_VALUE = re.compile(r'.*fields\[".*"]|.*\.comparison\.value', re.DOTALL)
-
 # The number of `details` in google.rpc.Status.
 _DETAILS_FIELD = 3
 
@@ -140,13 +136,6 @@ def invalid(reason: str, field: str, value: object, limit: str) -> InvalidReques
     error = InvalidRequestError("the request was not sent")
     error.reason, error.status = reason, "INVALID_ARGUMENT"
     error.field, error.value, error.limit = field, ascii(value)[:128], limit
-    return error
-
-
-def older_node(what: str, version: str = "0.5") -> TidelineError:
-    """For a request that a node before this version has not understood."""
-    error = TidelineError(f"{what} needs cluster version {version}; upgrade and finalize")
-    error.reason, error.status, error.limit = "FEATURE_NOT_ACTIVE", "FAILED_PRECONDITION", version
     return error
 
 
@@ -217,11 +206,6 @@ def _judge(status: str, text: str, detail: error_pb2.ErrorDetail, kind: Kind) ->
         reason = "NOT_IMPLEMENTED"
 
     error: TidelineError
-    if reason == "REQUIRED" and _VALUE.fullmatch(detail.field):
-        error = TidelineError("a JSON value needs cluster version 0.4; upgrade and finalize")
-        error.reason, error.status = "FEATURE_NOT_ACTIVE", "FAILED_PRECONDITION"
-        error.field, error.limit = detail.field, "0.4"
-        return error
     if reason == "UNAVAILABLE" and text.lower().startswith(_NEVER_SENT):
         error = UnavailableError(f"{text}; check that the node runs, and that tls fits it")
         error.retryable = True

@@ -68,7 +68,7 @@ class Edit(MessageChange):
 
 @dataclass(frozen=True, slots=True)
 class PurgeEarlier(MessageChange):
-    """Empties the entry's `earlier`. Needs cluster version 0.7."""
+    """Empties the entry's `earlier`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -213,7 +213,7 @@ class ConversationView:
     timer: timedelta | None
     sender_field: str
     departure: Departure | None = field(default=None, kw_only=True, repr=False)
-    """Why the user is no member. It is known from cluster version 0.7 on."""
+    """Why the user is no member."""
     banned: bool = field(default=False, kw_only=True, repr=False)
 
 
@@ -294,7 +294,7 @@ class ErasureReport:
     backup_targets: list[str]
     """The targets whose restores leave the user out."""
     missed_backup_targets: dict[str, str]
-    """With the reasons. Only from a node before 0.8; later ones fail with ERASURE_BLOCKED."""
+    """With the reasons. Only from a node of 0.7; later ones fail with ERASURE_BLOCKED."""
     unlisted_backups_until: datetime | None
     """Backups until this time may be in targets that neither list has."""
     related_stores: list[str]

@@ -9,7 +9,7 @@ from tideline import _replies
 from tideline._async.caller import Caller
 from tideline._async.calls import StoreCalls
 from tideline._async.pages import PAGE_SIZE_MAX, Listing
-from tideline._errors import TidelineError, older_node
+from tideline._errors import TidelineError
 from tideline._filters import Where, encode_filter
 from tideline._io_async import sleep
 from tideline._model import Conversation, Page
@@ -37,14 +37,12 @@ class ConversationListing(Listing[Conversation]):
         self,
         caller: Caller,
         request: Callable[[bytes], Message | None],
-        counts: Sequence[str] | None = None,
+        counts: Sequence[str] = (),
     ) -> None:
-        """`counts` has their names if the request has any or a filter that older nodes ignore."""
+        """`counts` has the names of the request's further counts."""
 
         def rows(reply: wire.ListConversationsResponse) -> list[Conversation]:
-            if counts is not None and not reply.is_filtered:
-                raise older_node("where_message or counts", "0.6")
-            return [_replies.conversation(row, counts or ()) for row in reply.conversations]
+            return [_replies.conversation(row, counts) for row in reply.conversations]
 
         super().__init__(caller, request, wire.ListConversationsResponse, rows)
 
@@ -93,7 +91,7 @@ class Conversations(StoreCalls):
 
         A timeline that cannot be read comes at the end of every page, with its `error`. Later
         pages keep the first page's order, so a new message makes them neither miss nor repeat a
-        row. That needs cluster version 0.5.
+        row.
         """
         if [timelines, prefix, memberships].count(None) != 2:
             raise ValueError("give exactly one of timelines, prefix and memberships")

@@ -79,8 +79,7 @@ class Cursors(StoreCalls):
     ) -> int:
         """Removes a reader's cursors from up to 1,000 timelines. Returns how many.
 
-        `with_devices` includes the readers "READER/...". It needs the right `manage`, and
-        cluster version 0.5.
+        `with_devices` includes the readers "READER/...". It needs the right `manage`.
         """
         where = wire.RemoveCursorsRequest(timelines=encode_ids(timelines))
         return await self._remove(where, reader, with_devices=with_devices)

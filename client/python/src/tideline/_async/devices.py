@@ -100,10 +100,10 @@ class Devices(StoreCalls):
 
         A new device has no position. It begins with the user's first message, or `from_now`.
 
-        `state` adds the events of `StateEvent`, from any position, and needs cluster version 0.6.
+        `state` adds the events of `StateEvent`, from any position.
         With `recent`, a device that is new or far behind gets the newest conversations first, each
         with at most so many messages. A page then has up to 1,000 events by default, and else 100.
-        With `where_message`, rows count only what matches, as in `conversations`. That needs 0.7.
+        With `where_message`, rows count only what matches, as in `conversations`.
         """
         request = self._request(user, position, from_now, page_size, state, recent, where_message)
         reply = await self._caller.call(request, wire.SyncInboxResponse)

@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from tideline import _changes
 from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
-from tideline._errors import InvalidRequestError, Kind, TidelineError, invalid
+from tideline._errors import Kind, TidelineError, invalid
 from tideline._filters import Where, encode_filter
 from tideline._model import Removed, Updated
 from tideline._values import Name, TimelineLike, decode_message, encode_id, encode_message
@@ -60,13 +60,9 @@ class Edits(StoreCalls):
             _changes.add_operations(request, changes)
         else:
             _changes.add_plain(request, changes)
-        try:
-            reply = await self._caller.call(
-                request, wire.UpdateResponse, Kind.REPEATABLE, request.request_id
-            )
-        except InvalidRequestError as error:
-            _changes.explain_old_node(request, error)
-            raise
+        reply = await self._caller.call(
+            request, wire.UpdateResponse, Kind.REPEATABLE, request.request_id
+        )
         change_id = reply.change_sequence_id or None
         return Updated(reply.revision, decode_message(reply.values), change_id)
 
@@ -86,7 +82,7 @@ class Edits(StoreCalls):
         announce: bool | None = None,
         key: Name | None = None,
     ) -> Removed | None:
-        """As `recall`, but None if another call was first. Needs cluster version 0.5.
+        """As `recall`, but None if another call was first.
 
         The fields in `keep`, such as a thread's count of replies, stay and can still be updated.
         """
@@ -128,9 +124,9 @@ class Edits(StoreCalls):
         announce: bool | None = None,
         key: Name | None = None,
     ) -> Removed | None:
-        """As `delete`, but None if another call was first. A repeated `key` gets its first answer.
+        """As `delete`, but None if another call was first.
 
-        Before cluster version 0.5 it deletes, and then raises FEATURE_NOT_ACTIVE.
+        A repeated `key` gets its first answer.
         """
         reply = await self._delete(timeline, entry_id, announce, key)
         return Removed(reply.change_sequence_id or None) if _has_changed(reply) else None
@@ -162,7 +158,7 @@ class Edits(StoreCalls):
         await self._caller.call(request, wire.DeleteTimelineResponse, Kind.ONCE)
 
     async def try_delete_timeline(self, timeline: TimelineLike) -> bool:
-        """As `delete_timeline`, but False if nothing was left. Needs cluster version 0.5."""
+        """As `delete_timeline`, but False if nothing was left."""
         request = wire.DeleteTimelineRequest(store=self._store, timeline=encode_id(timeline))
         reply = await self._caller.call(request, wire.DeleteTimelineResponse, Kind.ONCE)
         return _has_changed(reply)
@@ -177,13 +173,11 @@ def _encode_announce(announce: bool | None) -> bool:
 def _has_changed(
     reply: wire.RecallResponse | wire.DeleteResponse | wire.DeleteTimelineResponse,
 ) -> bool:
-    """A guess for an older cluster would lose or double what callers pop."""
+    """Stored request ids may lack the answer, and a guess would lose or double what callers pop."""
     if reply.HasField("changed"):
         return reply.changed
-    inactive = TidelineError(
-        "the data is gone, but to tell which call removed it needs cluster version 0.5;"
-        " upgrade and finalize"
+    error = TidelineError(
+        "the data is gone, but the cluster has no record of which call removed it"
     )
-    inactive.reason, inactive.status = "FEATURE_NOT_ACTIVE", "FAILED_PRECONDITION"
-    inactive.limit, inactive.outcome_unknown = "0.5", True
-    raise inactive
+    error.reason, error.status, error.outcome_unknown = "OUTCOME_UNKNOWN", "UNKNOWN", True
+    raise error

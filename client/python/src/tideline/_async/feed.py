@@ -103,7 +103,7 @@ class Feed:
     ) -> AsyncIterator[Entry]:
         """An author's public page as any user sees it, with that user's own reactions.
 
-        It is for accounts, and needs cluster version 0.7.
+        It is for accounts.
         """
         entries = self.messenger.history(
             user,

@@ -6,7 +6,7 @@ from datetime import datetime
 from tideline import _replies
 from tideline._async.calls import StoreCalls
 from tideline._async.pages import Listing
-from tideline._errors import invalid, older_node
+from tideline._errors import invalid
 from tideline._filters import Where, encode_filter
 from tideline._model import Entry
 from tideline._values import (
@@ -37,9 +37,8 @@ class History(StoreCalls):
     ) -> AsyncIterator[Entry]:
         """The messages that the user may see, newest first. A stranger gets NOT_A_MEMBER.
 
-        With `start`, they go from that id on, oldest first. That and `where_message` need nodes
-        of 0.6. `as_visitor` reads all messages, as on a public page. It is for accounts, and
-        needs 0.7.
+        With `start`, they go from that id on, oldest first. `as_visitor` reads all messages, as on
+        a public page. It is for accounts.
         """
         request = self._history_request(user, conversation, where_message)
         request.MergeFrom(
@@ -71,7 +70,7 @@ class History(StoreCalls):
         limit: int = 100,
         as_visitor: bool = False,
     ) -> HistoryWindow:
-        """A page of history around a message or a date, as for a search hit. Needs nodes of 0.6."""
+        """A page of history around a message or a date, as for a search hit."""
         request = self._history_request(user, conversation, where_message)
         request.limit, request.as_visitor = limit, as_visitor
         if isinstance(place, datetime):
@@ -92,10 +91,6 @@ class History(StoreCalls):
 
     async def _read_history(self, request: wire.ReadHistoryRequest) -> HistoryWindow:
         reply = await self._caller.call(request, wire.ReadHistoryResponse)
-        if (request.HasField("start") or request.HasField("filter")) and not reply.is_anchored:
-            raise older_node("a history with this start or a filter", "0.6")
-        if request.as_visitor and not reply.as_visitor:
-            raise older_node("as_visitor", "0.7")
         conversation = decode_id(request.timeline)
         return HistoryWindow(
             [_replies.entry(conversation, entry) for entry in reply.entries],
@@ -114,7 +109,7 @@ class History(StoreCalls):
         """The delivered messages of all conversations that the user is in, newest first.
 
         `where_message` tests the messages, so a page may be short and not be the last.
-        `where_member` tests the user's fields in each conversation. Needs cluster version 0.6.
+        `where_member` tests the user's fields in each conversation.
         """
         return Listing(
             self._caller,

@@ -1,8 +1,8 @@
 """Chooses for each request to a node between a shared stream and a call of its own.
 
 A gRPC call costs several times the rest of an append. So a busy or steady client opens a Multiplex
-stream, and uses it once the node has answered on it. An old node, or a proxy that does not stream,
-needs no case of its own: calls stay plain. Any other client has no stream, thread or task.
+stream, and uses it once the node has answered on it. A proxy that does not stream needs no case of
+its own: calls stay plain. Any other client has no stream, thread or task.
 """
 
 import threading

@@ -7,7 +7,7 @@ from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
 from tideline._async.pages import PAGE_SIZE_MAX, Listing
 from tideline._changes import add_operations
-from tideline._errors import Kind, TidelineError, invalid, older_node
+from tideline._errors import Kind, TidelineError, invalid
 from tideline._filters import Where, encode_filter
 from tideline._values import (
     Name,
@@ -119,7 +119,7 @@ class Members(StoreCalls):
         """Changes fields of a present or former member, such as "muted", as `Store.update` does.
 
         It grants no access: a stranger is NOT_A_MEMBER. Guards do not see these fields, so give a
-        role with the `share` of a step. Needs cluster version 0.6.
+        role with the `share` of a step.
         """
         key = key_or_new(key)
         request = wire.UpdateMemberRequest(
@@ -143,22 +143,22 @@ class Members(StoreCalls):
         banned: bool = False,
         where_shared: Where | None = None,
     ) -> Listing[RosterMember]:
-        """The present members with their fields and cursors, by name. Needs cluster version 0.6.
+        """The present members with their fields and cursors, by name.
 
         `at` lists those who were members when that message was sent.
         `where_member` tests their own fields, such as "muted".
         `where_shared` tests their shared fields, such as a role, and needs cluster version 0.8.
         `unread` keeps those who got that message, or else the newest, and have not read it.
         `without_sender` leaves out who has sent the message `at`, which gives its recipients.
-        `banned` lists the banned users instead, and needs cluster version 0.7.
+        `banned` lists the banned users instead.
         """
         condition = encode_filter(where_member)
         of_shared = encode_filter(where_shared)
 
         def members(reply: wire.QueryMembersResponse) -> list[RosterMember]:
             if of_shared is not None and not reply.tested_shared:
-                raise older_node("where_shared", "0.8")
-            return [_decode_member(member, banned) for member in reply.members]
+                raise _shared_filter_ignored()
+            return [_decode_member(member) for member in reply.members]
 
         return Listing(
             self._caller,
@@ -179,7 +179,7 @@ class Members(StoreCalls):
         )
 
     async def read_by(self, conversation: Name, entry_id: int) -> ReadBy:
-        """Counts a message's recipients, and those who have read it. Needs cluster version 0.6."""
+        """Counts a message's recipients, and those who have read it."""
         request = wire.QueryMembersRequest(
             store=self._store,
             timeline=encode_id(conversation),
@@ -218,10 +218,7 @@ class Members(StoreCalls):
         await self._caller.call(request, wire.SetConversationTtlResponse, Kind.REPEATABLE)
 
     async def set_timer(self, conversation: Name, timer: timedelta | None) -> None:
-        """Later messages disappear at this age. Earlier ones keep theirs, also after None.
-
-        Needs cluster version 0.6.
-        """
+        """Later messages disappear at this age. Earlier ones keep theirs, also after None."""
         request = wire.SetMessageTimerRequest(
             store=self._store,
             timeline=encode_id(conversation),
@@ -230,9 +227,14 @@ class Members(StoreCalls):
         await self._caller.call(request, wire.SetMessageTimerResponse, Kind.REPEATABLE)
 
 
-def _decode_member(member: wire.RosterMember, wants_banned: bool) -> RosterMember:
-    if wants_banned and not member.banned:
-        raise older_node("the option banned", "0.7")
+def _shared_filter_ignored() -> TidelineError:
+    """A node of 0.7 ignores the filter, and lists all members."""
+    error = TidelineError("where_shared needs cluster version 0.8; upgrade and finalize")
+    error.reason, error.status, error.limit = "FEATURE_NOT_ACTIVE", "FAILED_PRECONDITION", "0.8"
+    return error
+
+
+def _decode_member(member: wire.RosterMember) -> RosterMember:
     fields = decode_message(member.fields)
     return RosterMember(
         member.user.string_value,

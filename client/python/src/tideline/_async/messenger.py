@@ -30,7 +30,7 @@ INBOX_TTL = timedelta(days=14)
 class Messenger(Members, Steps, Signals, Devices, History, Users):
     """Conversations that the cluster delivers to their members' devices, once and in order.
 
-    Get it from `Client.messenger`. It is cheap to make, and needs cluster version 0.5.
+    Get it from `Client.messenger`. It is cheap to make.
     """
 
     def __init__(self, caller: Caller, prefix: str) -> None:

@@ -9,7 +9,7 @@ from tideline._async.batches import IDENTIFIERS, MESSAGES, Batch
 from tideline._async.calls import StoreCalls
 from tideline._async.pages import PAGE_SIZE_MAX, Listing
 from tideline._attempts import Attempts
-from tideline._errors import InvalidRequestError, Kind, NotFoundError, TidelineError
+from tideline._errors import Kind, NotFoundError, TidelineError
 from tideline._filters import Where, encode_filter
 from tideline._model import Meta, Updated
 from tideline._values import (
@@ -143,11 +143,7 @@ class Metas(StoreCalls):
         else:
             _changes.add_plain(request, changes)
         kind = Kind.ONCE if key is None else Kind.REPEATABLE
-        try:
-            reply = await self._caller.call(request, wire.UpdateMetaResponse, kind, key)
-        except InvalidRequestError as error:
-            _changes.explain_old_node(request, error)
-            raise
+        reply = await self._caller.call(request, wire.UpdateMetaResponse, kind, key)
         return Updated(reply.revision, decode_message(reply.values))
 
     async def delete(self, timeline: TimelineLike) -> bool:

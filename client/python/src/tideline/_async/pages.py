@@ -9,7 +9,7 @@ from tideline import _errors, _replies
 from tideline._async.caller import Caller
 from tideline._model import Coverage, Entry, Gap, Page
 from tideline._values import decode_id
-from tideline.v1 import timeline_pb2, types_pb2
+from tideline.v1 import timeline_pb2
 
 T = TypeVar("T")
 R = TypeVar("R", bound=Message)
@@ -97,12 +97,7 @@ class Scan:
             request.limit = min(request.limit, self._left)
         reply = await self._caller.call(request, timeline_pb2.ScanResponse)
         timeline = decode_id(request.timeline)
-        entries = [
-            _replies.entry(timeline, entry)
-            for entry in reply.entries
-            # A node older than 0.5 sends all kinds.
-            if not request.messages_only or entry.kind == types_pb2.ENTRY_KIND_MESSAGE
-        ]
+        entries = [_replies.entry(timeline, entry) for entry in reply.entries]
         self.coverage = coverage = _replies.coverage(reply.coverage)
         if self._left is not None:
             self._left -= len(entries)

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Sequence
 
-from tideline import _errors, _replies
+from tideline import _replies
 from tideline._async.calls import StoreCalls
 from tideline._async.pages import Listing
 from tideline._model import Entry, Hit, Meta
@@ -48,7 +48,7 @@ class Searches(StoreCalls):
                 user=None if user is None else encode_user(user),
             ),
             wire.SearchMessagesResponse,
-            lambda reply: _message_hits(reply, user),
+            _message_hits,
         )
 
     def search_meta(
@@ -79,9 +79,7 @@ class Searches(StoreCalls):
         )
 
 
-def _message_hits(reply: wire.SearchMessagesResponse, user: Name | None) -> list[Hit[Entry]]:
-    if user is not None and not reply.for_user:
-        raise _errors.older_node("a search for a user")
+def _message_hits(reply: wire.SearchMessagesResponse) -> list[Hit[Entry]]:
     return [
         _replies.hit(_replies.entry(decode_id(h.timeline), h.entry), h.score, h.highlights)
         for h in reply.hits

@@ -4,10 +4,9 @@ from collections.abc import Mapping
 from dataclasses import replace
 from datetime import timedelta
 
-from tideline import _errors
 from tideline._async.appends import _timed, key_or_new
 from tideline._async.calls import StoreCalls
-from tideline._errors import InvalidRequestError, Kind, TidelineError
+from tideline._errors import Kind, TidelineError
 from tideline._values import (
     Name,
     decode_time,
@@ -38,7 +37,7 @@ class Sends(StoreCalls):
         Once this returns, the cluster delivers it. `wait` also waits for that, with a timeout of
         its own; see `Sent.wait_error`.
 
-        The message disappears after `ttl`, or a shorter timer. That needs cluster version 0.6.
+        The message disappears after `ttl`, or a shorter timer.
         """
         request = AppendRequest(store=self._store, message_key=key_or_new(key))
         fill_id(request.timeline, conversation)
@@ -48,7 +47,13 @@ class Sends(StoreCalls):
             content = request.expiring_message.member_message
         fill_message(content.message, message)
         content.sender.string_value = encode_text(sender, "sender")
-        sent = await self._append(request)
+        reply = await self._caller.call(
+            lambda attempts: _timed(request, attempts),
+            AppendResponse,
+            Kind.REPEATABLE,
+            request.message_key,
+        )
+        sent = Sent(reply.sequence_id, decode_time(reply.append_time_ms), reply.duplicate)
         self._caller.own_writes.note(self._store, conversation, sender, sent=sent.id)
         if wait:
             try:
@@ -56,26 +61,6 @@ class Sends(StoreCalls):
             except TidelineError as error:
                 return replace(sent, wait_error=error)
         return sent
-
-    async def _append(self, request: AppendRequest) -> Sent:
-        try:
-            reply = await self._caller.call(
-                lambda attempts: _timed(request, attempts),
-                AppendResponse,
-                Kind.REPEATABLE,
-                request.message_key,
-            )
-        except InvalidRequestError as error:
-            # An older node discards a member's message, and misses the plain one.
-            if (error.reason, error.field) != ("REQUIRED", "message"):
-                raise
-            if request.HasField("expiring_message"):
-                inactive = _errors.older_node("a send with a ttl", "0.6")
-            else:
-                inactive = _errors.older_node("a send")
-            inactive.outcome_unknown, inactive.key = error.outcome_unknown, error.key
-            raise inactive from error
-        return Sent(reply.sequence_id, decode_time(reply.append_time_ms), reply.duplicate)
 
     async def await_delivery(self, conversation: Name, entry_id: int | None = None) -> None:
         """Waits until all through this id is delivered, or all so far, edits included."""

@@ -78,8 +78,6 @@ class SignalTail(_Stream[ConversationSignals]):
 
 
 class Signals(Sends):
-    """These calls need cluster version 0.7."""
-
     async def typing(self, conversation: Name, user: Name) -> None:
         """Shows that a member types, for six seconds. Call it again every three while they do."""
         await self.signal(conversation, user, "typing", ttl=_TYPING_TTL)

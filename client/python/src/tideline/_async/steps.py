@@ -8,7 +8,7 @@ from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
 from tideline._async.members import names_of
 from tideline._changes import encode_operations
-from tideline._errors import InvalidRequestError, Kind, invalid, older_node
+from tideline._errors import Kind, invalid
 from tideline._filters import Where, encode_filter
 from tideline._values import (
     Name,
@@ -82,11 +82,11 @@ class Steps(StoreCalls):
         With `end`, all members leave, and later joins and messages are CONVERSATION_CLOSED.
         "dissolve" also deletes all content.
 
-        A repetition with the same `key` gets the first answer. Needs cluster version 0.6.
+        `ban` removes users and keeps them out: their joins and reactions fail. `unban` lifts that,
+        before `join`. `if_targets` tests the shared fields of each user in `share`, `leave` and
+        `ban`. `ignore_rules` passes by those of `set_rules`.
 
-        The rest needs 0.7. `ban` removes users and keeps them out: their joins and reactions fail.
-        `unban` lifts that, before `join`. `if_targets` tests the shared fields of each user in
-        `share`, `leave` and `ban`. `ignore_rules` passes by those of `set_rules`.
+        A repetition with the same `key` gets the first answer.
         """
         if end not in _ENDINGS:
             raise invalid("OUT_OF_RANGE", "end", end, "close or dissolve")
@@ -120,11 +120,6 @@ class Steps(StoreCalls):
             ending=_ENDINGS[end],
             request_id=key,
         )
-        if end is not None and (request.ban or request.unban or request.update.purge_earlier):
-            # An older node would end the conversation, and ignore the rest.
-            raise invalid("MALFORMED_REQUEST", "end", end, "not beside ban, unban or a purge")
-        if end is None and _needs_version_07(request):
-            request.ending = wire.ENDING_NONE  # An older node refuses that, and ignores the rest.
         reply = await self._caller.call(
             request, wire.ChangeConversationResponse, Kind.REPEATABLE, key
         )
@@ -139,7 +134,7 @@ class Steps(StoreCalls):
 
         `if_member` tests the user's shared fields, and `if_meta` the conversation's meta. A write
         that breaks one is CONDITION_FAILED. A user may always leave, and take away what is theirs.
-        Needs the right to manage, and cluster version 0.7.
+        Needs the right to manage.
         """
         rules = store_pb2.MessengerRules(
             member_filter=encode_filter(if_member), meta_filter=encode_filter(if_meta)
@@ -147,17 +142,12 @@ class Steps(StoreCalls):
         request = store_pb2.AlterStoreRequest(
             name=self._store, update_fields=["rules"], options=store_pb2.StoreOptions(rules=rules)
         )
-        try:
-            await self._caller.call(request, store_pb2.AlterStoreResponse, Kind.REPEATABLE)
-        except InvalidRequestError as error:
-            if error.field.startswith("update_fields"):
-                raise older_node("set_rules", "0.7") from error
-            raise
+        await self._caller.call(request, store_pb2.AlterStoreResponse, Kind.REPEATABLE)
 
     async def add_reaction(
         self, conversation: Name, entry_id: int, user: Name, kind: str
     ) -> ConversationChanged:
-        """Adds a member's reaction, such as "like" or an emoji. Needs cluster version 0.6.
+        """Adds a member's reaction, such as "like" or an emoji.
 
         A message takes any number, of up to 64 kinds, and its entry's `reactions` count them.
         """
@@ -176,17 +166,6 @@ def _at_most_one(*parts: MessageChange | None) -> MessageChange | None:
         names = " and ".join(type(part).__name__ for part in given)
         raise invalid("MALFORMED_REQUEST", "change", names, "only one of these")
     return given[0] if given else None
-
-
-def _needs_version_07(request: wire.ChangeConversationRequest) -> bool:
-    return bool(
-        request.ban
-        or request.unban
-        or request.guard.HasField("target_filter")
-        or request.guard.ignore_rules
-        or request.update.HasField("or_member")
-        or request.update.purge_earlier
-    )
 
 
 def _encode_update(update: MessageChange, removes_reaction: bool) -> wire.MessageChange:

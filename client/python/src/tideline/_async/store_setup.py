@@ -7,13 +7,7 @@ from tideline import _errors
 from tideline._async.caller import Caller
 from tideline._async.calls import StoreCalls
 from tideline._attempts import new_key
-from tideline._errors import (
-    AlreadyExistsError,
-    ConflictError,
-    InvalidRequestError,
-    Kind,
-    NotFoundError,
-)
+from tideline._errors import AlreadyExistsError, ConflictError, Kind, NotFoundError
 from tideline._io_async import sleep
 from tideline._schemas import encode_identifier_schema
 from tideline._store_match import require_as_asked, require_equal
@@ -92,15 +86,7 @@ async def _create(
         request_id=new_key(),
     )
     request.options.sequence_mode = options.sequence_mode or wire.SEQUENCE_MODE_DENSE
-    reply = await caller.call(request, wire.CreateStoreResponse, Kind.REPEATABLE)
-    if options.cold_after_ms and not reply.store.options.cold_after_ms:
-        raise _errors.older_node(f"store {name} was created without the option cold_after, which")
-    if options.owned_consumers and not reply.store.options.owned_consumers:
-        raise _errors.older_node(f"store {name} was created without owned_consumers, which")
-    for option in ("changes", "delivery"):
-        if options.HasField(option) and not reply.store.options.HasField(option):
-            raise _errors.older_node(f"store {name} was created without the option {option}, which")
-    return reply.store
+    return (await caller.call(request, wire.CreateStoreResponse, Kind.REPEATABLE)).store
 
 
 class MessengerSetup(StoreCalls):
@@ -183,10 +169,6 @@ class MessengerSetup(StoreCalls):
             if present.options == store.options:
                 raise
             return present
-        except InvalidRequestError as error:
-            if error.field.startswith("update_fields"):
-                raise _errors.older_node("delivery") from error
-            raise
         return reply.store
 
     async def _adopt_members(self) -> None:

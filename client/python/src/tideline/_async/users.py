@@ -9,7 +9,7 @@ from tideline._async.appends import key_or_new
 from tideline._async.calls import StoreCalls
 from tideline._async.conversations import ConversationListing
 from tideline._async.pages import PAGE_SIZE_MAX, Listing
-from tideline._errors import Kind, TidelineError, older_node
+from tideline._errors import Kind, TidelineError
 from tideline._filters import Where, encode_filter
 from tideline._model import Conversation
 from tideline._values import Name, decode_time, encode_id, encode_text, encode_user
@@ -38,7 +38,7 @@ class Users(StoreCalls):
         messages, edits and meta once delivered. This client's sends and read marks show at once.
 
         Only entries that match `where_message` can be the last or unread. `counts` names up to four
-        further counts of unread messages, such as of mentions. Both need nodes of 0.6.
+        further counts of unread messages, such as of mentions.
         """
         messages, counted = encode_filter(where_message), _encode_counts(counts)
         return ConversationListing(
@@ -54,7 +54,7 @@ class Users(StoreCalls):
                 counts=counted,
                 own_writes=self._own_writes(user, from_inbox),
             ),
-            list(counted) if counted or messages else None,
+            list(counted),
         )
 
     async def unread(
@@ -77,8 +77,6 @@ class Users(StoreCalls):
             own_writes=self._own_writes(user, from_inbox),
         )
         reply = await self._caller.call(request, wire.TotalUnreadResponse)
-        if (request.counts or request.HasField("message_filter")) and not reply.is_filtered:
-            raise older_node("where_message or counts", "0.6")
         sums = {name: reply.counts.get(name, 0) for name in counts or ()}
         return UnreadTotal(reply.messages, reply.conversations, reply.capped, counts=sums)
 
@@ -86,10 +84,7 @@ class Users(StoreCalls):
         return self._caller.own_writes.of(self._store, user) if from_inbox else []
 
     async def hide(self, conversation: Name, user: Name, ids: Iterable[int]) -> None:
-        """Deletes up to 1,000 messages for this user alone.
-
-        Needs cluster version 0.6, as `clear` and `forget` do.
-        """
+        """Deletes up to 1,000 messages for this user alone."""
         await self._hide(conversation, user, ids, 0)
 
     async def clear(self, conversation: Name, user: Name, through_id: int) -> None:

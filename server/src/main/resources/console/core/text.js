@@ -55,12 +55,3 @@ function cut(text, charsMax) {
   const endsInPair = (text.codePointAt(charsMax - 1) ?? 0) > 0xffff;
   return text.slice(0, endsInPair ? charsMax - 1 : charsMax);
 }
-
-/**
- * The nodes that a reply lacks, with a note on each that needs an upgrade. Empty if there are none.
- * @param {{ silentNodeIds?: string[], tooOldNodeIds?: string[] }} [reply]
- */
-export function missingNodes(reply) {
-  const { silentNodeIds = [], tooOldNodeIds = [] } = reply ?? {};
-  return silentNodeIds.map((id) => (tooOldNodeIds.includes(id) ? `${id} (its version is too old)` : id));
-}

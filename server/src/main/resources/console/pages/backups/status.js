@@ -1,6 +1,6 @@
 import { html } from "lit";
 import { bytes, count, counted, duration, relative, time } from "../../core/format.js";
-import { missingNodes, prose, userText } from "../../core/text.js";
+import { prose, userText } from "../../core/text.js";
 import { badge, facts, notice } from "../../core/widgets.js";
 
 /** @import { CreateBackupResponseJson, DescribeBackupsResponseJson } from "#proto/backup_pb.js" */
@@ -21,7 +21,7 @@ export function verdict(backups) {
       ${storesNotInBackup && archive ? html`<p>Until the next one, newer stores rely on the archive of the log.</p>` : undefined}
       ${problems.map((problem) => html`<p>${prose(problem.charAt(0).toUpperCase() + problem.slice(1))}</p>`)}`,
   )}
-  ${silentNodeIds ? notice("warn", html`<p>These nodes did not answer: ${userText(missingNodes(backups).join(", "))}.</p>`) : undefined}`;
+  ${silentNodeIds ? notice("warn", html`<p>These nodes did not answer: ${userText(silentNodeIds.join(", "))}.</p>`) : undefined}`;
 }
 
 /**

@@ -2,7 +2,7 @@
 import { html } from "lit";
 import { time } from "../../core/format.js";
 import { link } from "../../core/router.js";
-import { missingNodes, plain, userText } from "../../core/text.js";
+import { plain, userText } from "../../core/text.js";
 import { badge, notice, table } from "../../core/widgets.js";
 
 /** @import { ClusterEventJson, ClusterEventKindJson, ListEventsResponseJson } from "#proto/event_pb.js" */
@@ -31,7 +31,7 @@ export const ALL_BUT_ELECTIONS = [...KINDS.keys()].filter((kind) => kind !== "CL
 
 /** @param {ListEventsResponseJson} reply */
 export function eventList(reply) {
-  const silent = plain(missingNodes(reply).join(", "));
+  const silent = plain(reply.silentNodeIds?.join(", ") ?? "");
   const warning = html`<p><strong>No answer from ${silent}.</strong> What happened there is missing.</p>`;
   return html`${silent && notice("warn", warning)}
   ${table({

@@ -5,7 +5,7 @@ import { chart } from "../../core/chart.js";
 import { Component } from "../../core/element.js";
 import { duration, rounded, time } from "../../core/format.js";
 import { Query } from "../../core/query.js";
-import { missingNodes, userText } from "../../core/text.js";
+import { userText } from "../../core/text.js";
 import { card, notice } from "../../core/widgets.js";
 import { errorsByReason } from "./errors.js";
 import { evenSteps, missingUntil, quantile, total } from "./steps.js";
@@ -104,7 +104,7 @@ function silence(traffic) {
   if (!traffic.silentNodeIds) return undefined;
   return notice(
     "warn",
-    html`<p><strong>Incomplete:</strong> no figures came from ${userText(missingNodes(traffic).join(", "))}.</p>`,
+    html`<p><strong>Incomplete:</strong> no figures came from ${userText(traffic.silentNodeIds.join(", "))}.</p>`,
   );
 }
 

@@ -4,7 +4,7 @@ import { Page } from "../../core/element.js";
 import { duration } from "../../core/format.js";
 import { Query } from "../../core/query.js";
 import { go } from "../../core/router.js";
-import { missingNodes, plain } from "../../core/text.js";
+import { plain } from "../../core/text.js";
 import { card, heading, notice, table } from "../../core/widgets.js";
 import { MEASURES, partitionLink, partitionName, peak, rangeName, rateText, toGrid } from "./grid.js";
 import "./hot-ranges.js";
@@ -106,7 +106,7 @@ export class HeatPage extends Page {
         html`<p class="empty">Create one with <code>tideline store create</code>. Its traffic then shows here.</p>`,
       );
     }
-    const silent = plain(missingNodes(reply).join(", "));
+    const silent = plain(reply.silentNodeIds?.join(", ") ?? "");
     const warning = html`<p><strong>No answer from ${silent}.</strong> What was served there is missing.</p>`;
     const map = html`<tl-heat-map .grid=${grid}></tl-heat-map>
       <p class="muted">

@@ -12,10 +12,7 @@ const MIB = 1024 * 1024;
 /** @param {GetTrafficResponseJson} traffic of one node */
 export function resources(traffic) {
   const newest = traffic.steps?.at(-1)?.resources;
-  if (!newest) {
-    const why = traffic.steps ? "The node's version is too old to tell." : "The node has told no figures yet.";
-    return html`<p class="empty">${why}</p>`;
-  }
+  if (!newest) return html`<p class="empty">The node has told no figures yet.</p>`;
   const { times, steps } = evenSteps(traffic);
   /** @param {(used: NodeResourcesJson) => number | null} value */
   const values = (value) => steps.map((step) => (step?.resources ? value(step.resources) : null));

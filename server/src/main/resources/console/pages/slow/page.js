@@ -5,7 +5,7 @@ import { Page } from "../../core/element.js";
 import { counted, duration, time } from "../../core/format.js";
 import { Query } from "../../core/query.js";
 import { go, link } from "../../core/router.js";
-import { missingNodes, plain } from "../../core/text.js";
+import { plain } from "../../core/text.js";
 import { card, heading, notice, submitted } from "../../core/widgets.js";
 import { row } from "./row.js";
 
@@ -90,7 +90,7 @@ export class SlowPage extends Page {
    */
   #view(reply, loadedMillis) {
     const { calls = [], hasMore, nodes = [] } = reply;
-    const silent = plain(missingNodes(reply).join(", "));
+    const silent = plain(reply.silentNodeIds?.join(", ") ?? "");
     const warning = html`<p><strong>No answer from ${silent}.</strong> The calls served there are missing.</p>`;
     const scaleMillis = Math.max(...calls.map(({ durationMs = 0 }) => Number(durationMs)));
     const list = html`<div>

@@ -2,7 +2,7 @@ import { html } from "lit";
 import { bytes, count, counted, duration, time } from "../../core/format.js";
 import { schemaText } from "../../core/identifier.js";
 import { link } from "../../core/router.js";
-import { missingNodes, userText } from "../../core/text.js";
+import { userText } from "../../core/text.js";
 import { badge, facts, table } from "../../core/widgets.js";
 import { LOAD_EXPLAINED, silence, UNKNOWN } from "./parts.js";
 
@@ -37,7 +37,7 @@ export function storeTable(stores, usage) {
       { title: "Load", kind: "number", cell: ({ used }) => sum(used, count(used?.sums?.load)) },
     ],
   });
-  return html`${silence(missingNodes(usage), "Size and load lack the partitions that are led there.")} ${list}
+  return html`${silence(usage?.silentNodeIds, "Size and load lack the partitions that are led there.")} ${list}
   ${usage && stores.length ? html`<p class="muted">${LOAD_EXPLAINED}</p>` : undefined}`;
 }
 

@@ -288,7 +288,7 @@ public final class NodeCommands {
         "",
         "Waits until the node has none; after Ctrl-C the nodes go on by themselves. The node stays a",
         "member, and keeps its vote on the catalog, which needs a majority of its voters (both, if",
-        "there are two). To switch the node off for good, use 'tideline node decommission'.",
+        "there are two). To switch the node off for good, use 'tideline node remove'.",
         "",
         "Examples:",
         "  tideline node drain node-5",
@@ -366,7 +366,6 @@ public final class NodeCommands {
   /** Takes a node out of the cluster. */
   @Command(
       name = "remove",
-      aliases = "decommission",
       description = "Empty a node and take it out of the cluster.",
       footer = {
         "",
@@ -375,7 +374,6 @@ public final class NodeCommands {
         "",
         "Examples:",
         "  tideline node remove node-5",
-        "  tideline node decommission node-5      the same",
       })
   public static final class Remove implements Callable<Integer> {
     private final ToolContext context;

@@ -67,8 +67,7 @@ public final class AdminClient {
   }
 
   /**
-   * Whether the cluster is well, and if not, what to do. A node of an earlier release refuses with
-   * the status UNIMPLEMENTED.
+   * Whether the cluster is well, and if not, what to do.
    *
    * @param lagMax log entries that a follower may be behind
    */
@@ -89,10 +88,7 @@ public final class AdminClient {
             false));
   }
 
-  /**
-   * The names of the stores that the cluster's last backup lacks. Empty if there is no backup, and
-   * from a node of release 0.4. Older nodes refuse as for {@link #health}.
-   */
+  /** The names of the stores that the cluster's last backup lacks. Empty if there is no backup. */
   public List<String> storesNotInBackup() {
     return List.copyOf(
         Caller.await(
@@ -135,7 +131,7 @@ public final class AdminClient {
   /**
    * Ends a rolling upgrade: switches on the features and formats of the new version. No node can go
    * back afterwards. May be repeated. Errors: CONDITION_FAILED, naming the nodes that do not answer
-   * or are not upgraded; the status UNIMPLEMENTED if the asked node itself runs 0.2.0.
+   * or are not upgraded.
    *
    * @return the cluster version that is active now
    */
@@ -219,7 +215,7 @@ public final class AdminClient {
 
   /**
    * Hot and cold bytes of a store, of one replica of each partition. Empty unless every partition
-   * has a leader that answers and runs 0.5 or later.
+   * has a leader that answers.
    */
   public Optional<FileSizes> storeSize(String store) {
     return Caller.await(

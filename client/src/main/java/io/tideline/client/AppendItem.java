@@ -81,9 +81,8 @@ public final class AppendItem {
    * {@link AppendResult#appendTime} is the time that was used.
    *
    * <p>Errors, of the whole batch: PERMISSION_DENIED without the right to manage the store,
-   * FEATURE_NOT_ACTIVE before cluster version 0.3, OUT_OF_RANGE for a time that is more than a
-   * minute ahead of the cluster's. Of the item: NOT_RETAINED for a time that an earlier, shorter
-   * TTL has expired.
+   * OUT_OF_RANGE for a time that is more than a minute ahead of the cluster's. Of the item:
+   * NOT_RETAINED for a time that an earlier, shorter TTL has expired.
    *
    * @param time cut to milliseconds
    * @throws IllegalArgumentException unless it is after the start of 1970

@@ -109,7 +109,7 @@ final class BatchCall {
   /** What the failure of the whole call means for each of the items. */
   static Replies failed(List<AppendItem> items, Throwable failure) {
     if (failure instanceof TidelineException e) {
-      return allFailed(items, AppendTimes.explain(e.failure(), items));
+      return allFailed(items, e.failure());
     }
     Failure told =
         failure instanceof CancellationException

@@ -9,25 +9,19 @@ import java.util.List;
  * @param events the newest first
  * @param hasMore whether the limit has left out events that match
  * @param silentNodeIds nodes whose events are missing
- * @param tooOldNodeIds those of them whose version keeps no events
  */
 public record ClusterEvents(
-    List<ClusterEvent> events,
-    boolean hasMore,
-    List<String> silentNodeIds,
-    List<String> tooOldNodeIds) {
+    List<ClusterEvent> events, boolean hasMore, List<String> silentNodeIds) {
 
   public ClusterEvents {
     events = List.copyOf(events);
     silentNodeIds = List.copyOf(silentNodeIds);
-    tooOldNodeIds = List.copyOf(tooOldNodeIds);
   }
 
   static ClusterEvents fromWire(ListEventsResponse reply) {
     return new ClusterEvents(
         reply.getEventsList().stream().map(ClusterEvent::fromWire).toList(),
         reply.getHasMore(),
-        reply.getSilentNodeIdsList(),
-        reply.getTooOldNodeIdsList());
+        reply.getSilentNodeIdsList());
   }
 }

@@ -7,13 +7,10 @@ import java.util.List;
 /**
  * How far a rolling upgrade is.
  *
- * @param active the cluster version that says which features and formats may be used, such as "0.3"
+ * @param active the cluster version that says which features and formats may be used, such as "0.8"
  * @param nodes all nodes of the cluster
  */
 public record ClusterVersions(String active, List<Node> nodes) {
-
-  /** Nodes of this version tell of none. */
-  private static final String FIRST = "0.2";
 
   /**
    * A node of the cluster.
@@ -47,16 +44,11 @@ public record ClusterVersions(String active, List<Node> nodes) {
 
   static ClusterVersions fromWire(ListNodesResponse reply) {
     return new ClusterVersions(
-        orFirst(reply.getClusterVersion()),
+        reply.getClusterVersion(),
         reply.getNodesList().stream().map(ClusterVersions::fromWire).toList());
   }
 
   private static Node fromWire(NodeDescriptor node) {
-    return new Node(
-        node.getNodeId(), node.getAlive() ? orFirst(node.getSupportedClusterVersion()) : "");
-  }
-
-  private static String orFirst(String version) {
-    return version.isEmpty() ? FIRST : version;
+    return new Node(node.getNodeId(), node.getSupportedClusterVersion());
   }
 }

@@ -9,8 +9,8 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * Changes a named consumer. It needs the right manage, and cluster version 0.6. After a skip or a
- * move, workers repeat what they had not committed. Thread-safe.
+ * Changes a named consumer. It needs the right manage. After a skip or a move, workers repeat what
+ * they had not committed. Thread-safe.
  */
 public final class ConsumerAdmin {
 

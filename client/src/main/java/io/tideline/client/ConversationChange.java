@@ -2,7 +2,6 @@ package io.tideline.client;
 
 import static io.tideline.proto.v1.Ending.ENDING_CLOSE;
 import static io.tideline.proto.v1.Ending.ENDING_DISSOLVE;
-import static io.tideline.proto.v1.Ending.ENDING_NONE;
 import static io.tideline.proto.v1.Ending.ENDING_UNSPECIFIED;
 
 import io.tideline.proto.v1.ChangeConversationRequest;
@@ -25,8 +24,8 @@ import java.util.Set;
  * }</pre>
  *
  * <p>The parts take effect in this order, however they were given: join, share, meta, the change of
- * an earlier message, the new message, leave and ban, end. From cluster version 0.7, those who
- * leave get the new message, but neither the meta nor the edit.
+ * an earlier message, the new message, leave and ban, end. Those who leave get the new message, but
+ * neither the meta nor the edit.
  */
 public final class ConversationChange {
   /** How a step ends its conversation. */
@@ -98,14 +97,14 @@ public final class ConversationChange {
 
     /**
      * The shared fields of each user whom the step removes, bans or shares fields of must match;
-     * else CONDITION_FAILED. Whoever is no member has no fields. Needs cluster version 0.7.
+     * else CONDITION_FAILED. Whoever is no member has no fields.
      */
     public Builder ifTargets(Filter sharedFields) {
       ofTargets.add(sharedFields);
       return this;
     }
 
-    /** Takes the step whatever the {@link MessengerRules} say. Needs cluster version 0.7. */
+    /** Takes the step whatever the {@link MessengerRules} say. */
     public Builder ignoreRules() {
       wire.getGuardBuilder().setIgnoreRules(true);
       return this;
@@ -148,8 +147,7 @@ public final class ConversationChange {
 
     /**
      * Removes those who are members, and keeps all of them out: their joins, their reactions and
-     * messages in their name fail with CONDITION_FAILED, also after they are erased. Needs cluster
-     * version 0.7.
+     * messages in their name fail with CONDITION_FAILED, also after they are erased.
      */
     public Builder ban(Collection<String> users) {
       banned.addAll(users);
@@ -278,7 +276,7 @@ public final class ConversationChange {
 
     /**
      * As {@link #onlyOwn}, but if the shared fields of who acts match, as an admin's do, they may
-     * change any message and remove any reaction. Needs cluster version 0.7.
+     * change any message and remove any reaction.
      */
     public Builder onlyOwnOr(Filter sharedFields) {
       wire.getUpdateBuilder().setOrMember(WireValues.toWire(sharedFields));
@@ -287,7 +285,6 @@ public final class ConversationChange {
 
     /**
      * Removes a message's {@link Entry#earlier}. It may follow an {@link #edit} of that message.
-     * Needs cluster version 0.7.
      */
     public Builder purgeEarlier(long sequenceId) {
       boolean isTarget = wire.getUpdate().getSequenceId() == sequenceId;
@@ -364,24 +361,7 @@ public final class ConversationChange {
       if (!ofTargets.isEmpty()) {
         request.getGuardBuilder().setTargetFilter(all(ofTargets));
       }
-      if (request.getEnding() != ENDING_UNSPECIFIED
-          && (!banned.isEmpty() || !unbanned.isEmpty() || request.getUpdate().getPurgeEarlier())) {
-        // An older node would end the conversation, and ignore the rest.
-        throw new IllegalArgumentException(
-            "a step that ends a conversation takes no ban, unban or purge; make two steps");
-      }
-      if (needsVersion07(request) && request.getEnding() == ENDING_UNSPECIFIED) {
-        request.setEnding(ENDING_NONE); // An older node refuses that, and ignores the rest.
-      }
       return new ConversationChange(request.build());
-    }
-
-    private static boolean needsVersion07(ChangeConversationRequest.Builder request) {
-      return request.getBanCount() + request.getUnbanCount() > 0
-          || request.getGuard().hasTargetFilter()
-          || request.getGuard().getIgnoreRules()
-          || request.getUpdate().hasOrMember()
-          || request.getUpdate().getPurgeEarlier();
     }
 
     private static io.tideline.proto.v1.Filter all(List<Filter> filters) {

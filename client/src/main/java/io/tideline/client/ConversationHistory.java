@@ -133,14 +133,11 @@ public final class ConversationHistory {
             });
   }
 
-  /**
-   * Removes reactions and then adds others, by conversation. Load their messages first. Needs
-   * cluster version 0.6.
-   */
+  /** Removes reactions and then adds others, by conversation. Load their messages first. */
   public void loadReactions(
       Map<Identifier, List<Reaction>> removed, Map<Identifier, List<Reaction>> added) {
-    LoadRequests.ofReactions(calls.store(), removed, false).forEach(this::sendTimers);
-    LoadRequests.ofReactions(calls.store(), added, true).forEach(this::sendTimers);
+    LoadRequests.ofReactions(calls.store(), removed, false).forEach(this::load);
+    LoadRequests.ofReactions(calls.store(), added, true).forEach(this::load);
   }
 
   /** The steps that restore a conversation in place. */
@@ -177,17 +174,12 @@ public final class ConversationHistory {
 
   /** Sets TTLs, best after the entries; zero removes one. Reads obey them at once. */
   public void loadTtls(Map<Identifier, Duration> ttls) {
-    for (LoadTimelinesRequest request : LoadRequests.ofTtls(calls.store(), ttls)) {
-      if (calls.write(HistoryServiceGrpc.getLoadTimelinesMethod(), request, null).getTtlCount()
-          == 0) {
-        throw OlderNodes.refusal("conversation_ttl_ms").toException();
-      }
-    }
+    LoadRequests.ofTtls(calls.store(), ttls).forEach(this::load);
   }
 
-  /** As {@link #loadTtls}, for timers. Needs cluster version 0.6. */
+  /** As {@link #loadTtls}, for timers. */
   public void loadTimers(Map<Identifier, Duration> timers) {
-    LoadRequests.ofTimers(calls.store(), timers).forEach(this::sendTimers);
+    LoadRequests.ofTimers(calls.store(), timers).forEach(this::load);
   }
 
   /**
@@ -207,39 +199,19 @@ public final class ConversationHistory {
     LoadTimelinesResponse reply =
         calls.write(HistoryServiceGrpc.getLoadTimelinesMethod(), load.build(), null);
     if (reply.getErasedBansCount() == 0) {
-      throw OlderNodes.refusal("loading the bans of erased users", "0.8").toException();
+      throw Failure.needsUpgrade("loading the bans of erased users").toException();
     }
   }
 
-  /** Closes conversations for good, as in the source. Needs cluster version 0.6. */
+  /** Closes conversations for good, as in the source. */
   public void loadClosed(Collection<Identifier> conversations) {
-    LoadRequests.ofClosed(calls.store(), conversations).forEach(this::sendTimers);
-  }
-
-  /**
-   * Fails with FEATURE_NOT_ACTIVE before cluster version 0.6, and changes nothing. Call it before
-   * loading entries with a TTL, which an older node would store without it.
-   *
-   * @param timeline any identifier that fits the store
-   */
-  public void requireTimers(Identifier timeline) {
-    // Reading the version needs a right that a store's owner lacks. An older node ignores this
-    // timer.
-    LoadTimelinesRequest.Builder probe = LoadTimelinesRequest.newBuilder().setStore(calls.store());
-    probe.addPiecesBuilder().setTimeline(WireValues.toWire(timeline)).setMessageTimerMs(-1);
-    try {
-      sendTimers(probe.build());
-    } catch (TidelineException refused) {
-      if (refused.code() != ErrorCode.OUT_OF_RANGE) {
-        throw refused;
-      }
-    }
+    LoadRequests.ofClosed(calls.store(), conversations).forEach(this::load);
   }
 
   /**
    * Of a membership store: its records, each with what only its conversation knows of the member,
    * such as granted history or a ban. {@link Messenger#createStores} reads that from the copy.
-   * Other stores get their metas back as they are. Needs cluster version 0.7.
+   * Other stores get their metas back as they are.
    *
    * @param records at most 100
    */
@@ -285,23 +257,8 @@ public final class ConversationHistory {
     return bytes;
   }
 
-  /**
-   * Fails with FEATURE_NOT_ACTIVE or NOT_IMPLEMENTED before cluster version 0.7, and changes
-   * nothing. Call it before loading {@link #MEMBER_EXTRAS} or {@link EntryExtras#hasAdditions},
-   * which an older node ignores.
-   */
-  public void requireMemberExtras() {
-    withMemberExtras(List.of());
-  }
-
-  private void sendTimers(LoadTimelinesRequest request) {
-    if (calls.write(HistoryServiceGrpc.getLoadTimelinesMethod(), request, null).getTimerCount()
-        == 0) {
-      throw OlderNodes.refusal(
-              "loading timers, hidden messages, edit history, reactions, shared fields or closed conversations",
-              "0.6")
-          .toException();
-    }
+  private void load(LoadTimelinesRequest request) {
+    var _ = calls.write(HistoryServiceGrpc.getLoadTimelinesMethod(), request, null);
   }
 
   /**

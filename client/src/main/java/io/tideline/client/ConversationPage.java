@@ -6,16 +6,12 @@ import java.util.List;
 /** One page of a conversation list. Immutable. */
 public final class ConversationPage {
 
-  /** As {@code ListConversationsResponse.is_filtered}. */
-  final boolean isFiltered;
-
   private final List<Conversation> conversations;
   private final ByteString nextPageToken;
 
-  ConversationPage(List<Conversation> conversations, ByteString nextPageToken, boolean isFiltered) {
+  ConversationPage(List<Conversation> conversations, ByteString nextPageToken) {
     this.conversations = List.copyOf(conversations);
     this.nextPageToken = nextPageToken;
-    this.isFiltered = isFiltered;
   }
 
   /** The newest last message first. Timelines that could not be read end every page. */

@@ -5,7 +5,6 @@ import io.grpc.MethodDescriptor;
 import io.tideline.proto.v1.CommitCursorsRequest;
 import io.tideline.proto.v1.CommitCursorsResponse;
 import io.tideline.proto.v1.CountUnreadRequest;
-import io.tideline.proto.v1.CountUnreadResponse;
 import io.tideline.proto.v1.CursorServiceGrpc;
 import io.tideline.proto.v1.GetCursorsRequest;
 import io.tideline.proto.v1.ListCursorsRequest;
@@ -110,8 +109,7 @@ public final class CursorClient {
 
   /**
    * Puts one cursor at exactly this id, also backward: to mark messages as unread. Retries undo no
-   * later move. Errors: OUT_OF_RANGE (beyond the timeline's last id), FEATURE_NOT_ACTIVE (before
-   * cluster version 0.4).
+   * later move. Errors: OUT_OF_RANGE (beyond the timeline's last id).
    *
    * @param sequenceId the last id that counts as consumed; 0 for none
    */
@@ -153,7 +151,7 @@ public final class CursorClient {
   /**
    * Removes a reader's cursors. Stop the reader first. Its name leaves the disks as all removed
    * data does, at once with {@link AdminClient#compact}. This may take many calls, each with the
-   * deadline, and may be repeated. It needs the right manage, and cluster version 0.5.
+   * deadline, and may be repeated. It needs the right manage.
    *
    * @return how many were removed, without those of an attempt that had to be repeated
    */
@@ -234,8 +232,7 @@ public final class CursorClient {
 
   /**
    * Follows one reader's cursors in up to 1,000 timelines of a store: for a user's other devices.
-   * Returns at once; close it when it is no longer needed, or with the client. It needs cluster
-   * version 0.4.
+   * Returns at once; close it when it is no longer needed, or with the client.
    */
   public CursorTail tail(String store, String reader, Collection<Identifier> timelines) {
     if (reader.isEmpty()) {
@@ -362,26 +359,8 @@ public final class CursorClient {
             settings),
         response -> {
           settings.saw(response.getSessionToken());
-          return MultiRead.unread(store, asked, withoutChanges(response));
+          return MultiRead.unread(store, asked, response);
         });
-  }
-
-  /**
-   * Nodes of 0.3 and 0.4 count CHANGE entries although they are asked not to. A node of 0.2.0
-   * counts ids without looking at their entries, and names no first one.
-   */
-  private static CountUnreadResponse withoutChanges(CountUnreadResponse counted) {
-    CountUnreadResponse.Builder messages = counted.toBuilder();
-    for (var result : messages.getResultsBuilderList()) {
-      if (result.hasUnread()) {
-        var unread = result.getUnreadBuilder();
-        unread.setCount(unread.getCount() - unread.getChangeCount()).clearChangeCount();
-        if (!unread.hasFirstUnreadSequenceId()) {
-          unread.setUncheckedCount(unread.getCount());
-        }
-      }
-    }
-    return messages.build();
   }
 
   static Cursor cursor(TimelineKey timeline, io.tideline.proto.v1.Cursor cursor) {

@@ -26,7 +26,7 @@ public final class DeviceOptions {
 
   /**
    * Also the events that keep a {@link DeviceState} equal to the server's list and history. Any
-   * position will do. Needs cluster version 0.6.
+   * position will do.
    */
   public DeviceOptions withState() {
     return new DeviceOptions(toWire().setWithState(true));
@@ -44,7 +44,7 @@ public final class DeviceOptions {
 
   /**
    * Last messages and unread counts leave out what does not match, as in a list with this filter.
-   * Those messages still come. Needs {@link #withState}, and cluster version 0.7.
+   * Those messages still come. Needs {@link #withState}.
    */
   public DeviceOptions whereMessage(Filter filter) {
     return new DeviceOptions(toWire().setMessageFilter(WireValues.toWire(filter)));

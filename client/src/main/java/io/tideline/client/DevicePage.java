@@ -31,12 +31,6 @@ public final class DevicePage {
       SyncInboxRequestOrBuilder request,
       List<DeviceEvent> events,
       SyncInboxResponseOrBuilder rest) {
-    if (request.getWithState() && !rest.getWithState()) {
-      throw OlderNodes.refusal("a device with state", "0.6").toException();
-    }
-    if (request.hasMessageFilter() && !rest.getIsFiltered()) {
-      throw OlderNodes.refusal("a device with a message filter", "0.7").toException();
-    }
     this.events = List.copyOf(events);
     this.position = DevicePosition.of(positionAfter(request.getPosition(), rest));
     this.hasMore = rest.getHasMore();

@@ -2,7 +2,6 @@ package io.tideline.client;
 
 import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
-import io.grpc.Status;
 import io.tideline.proto.v1.DeleteRequest;
 import io.tideline.proto.v1.DeleteResponse;
 import io.tideline.proto.v1.DeleteTimelineRequest;
@@ -62,7 +61,7 @@ final class EntryEdits {
               WireValues.fromWire(response.getValues()),
               response.getDuplicate());
         },
-        failure -> update.needsOperations() ? WireOperations.explain(failure) : failure);
+        failure -> failure);
   }
 
   CompletableFuture<Removal> recall(
@@ -80,24 +79,11 @@ final class EntryEdits {
         WriteKind.REPEATABLE,
         timeline,
         RecallResponse::getSessionToken,
-        response -> recalled(response, !keepFields.isEmpty()));
-  }
-
-  private static Removal recalled(RecallResponse response, boolean keeps) {
-    if (keeps && !response.hasChanged()) {
-      throw Failure.local(
-              ErrorCode.FEATURE_NOT_ACTIVE,
-              Status.Code.FAILED_PRECONDITION,
-              "a recall that keeps fields needs cluster version 0.5, but the node is older and has"
-                  + " removed them too; upgrade all nodes, then run `tideline cluster finalize`")
-          .withVerdict(false, true)
-          .toException();
-    }
-    return new Removal(
-        response.hasChanged(),
-        response.getChanged(),
-        change(response.getChangeSequenceId()),
-        OptionalLong.empty());
+        response ->
+            new Removal(
+                response.getChanged(),
+                change(response.getChangeSequenceId()),
+                OptionalLong.empty()));
   }
 
   CompletableFuture<Removal> delete(TimelineKey timeline, long sequenceId, boolean announce) {
@@ -115,7 +101,6 @@ final class EntryEdits {
         DeleteResponse::getSessionToken,
         response ->
             new Removal(
-                response.hasChanged(),
                 response.getChanged(),
                 change(response.getChangeSequenceId()),
                 OptionalLong.empty()));
@@ -133,7 +118,6 @@ final class EntryEdits {
         DeleteTimelineResponse::getSessionToken,
         response ->
             new Removal(
-                response.hasChanged(),
                 response.getChanged(),
                 OptionalLong.empty(),
                 OptionalLong.of(response.getLastSequenceId())));

@@ -59,7 +59,7 @@ public final class EntryExtras {
     return reactionSequenceId;
   }
 
-  /** If so, call {@link ConversationHistory#requireMemberExtras} before loading it. */
+  /** Whether it has the id of an addition or of a reaction. */
   public boolean hasAdditions() {
     return !additionSequenceIds.isEmpty() || reactionSequenceId != 0;
   }
@@ -79,12 +79,12 @@ public final class EntryExtras {
     return targetExpired;
   }
 
-  /** As {@link Entry#earlier}. If there are any, loading it needs cluster version 0.6. */
+  /** As {@link Entry#earlier}. */
   public List<EarlierVersion> earlier() {
     return earlier;
   }
 
-  /** If so, loading it needs cluster version 0.6. */
+  /** Whether the entry has a TTL, or tells of a message that has expired. */
   public boolean hasExpiry() {
     return !ttl.isZero() || targetExpired;
   }

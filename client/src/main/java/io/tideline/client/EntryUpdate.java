@@ -59,7 +59,7 @@ public final class EntryUpdate {
     return fields;
   }
 
-  /** Whether it is sent as operations, which need cluster version 0.4. */
+  /** Whether it is sent as operations. */
   boolean needsOperations() {
     return !fields.operations().isEmpty();
   }

@@ -8,7 +8,6 @@ import com.google.protobuf.WireFormat;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.tideline.proto.v1.ErrorDetail;
-import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.ItemError;
 import java.io.IOException;
 import java.util.Optional;
@@ -32,10 +31,6 @@ final class ErrorDecoder {
 
   /** How gRPC begins to tell of an answer that is HTTP, but not gRPC. */
   private static final Pattern NOT_GRPC = Pattern.compile("HTTP status code (\\d+)");
-
-  /** The path of a value of a message, of meta or of a comparison. */
-  private static final Pattern VALUE =
-      Pattern.compile("(?s)(.*\\.|set_)fields\\[\".*\"]|.*\\.comparison\\.value");
 
   private ErrorDecoder() {}
 
@@ -106,19 +101,6 @@ final class ErrorDecoder {
 
   private static Failure withDetail(
       ErrorDetail detail, Status.Code status, String message, String requestStore) {
-    // This client sends no value without a kind, so the node has discarded a kind that is new.
-    if (detail.getReason() == ErrorReason.ERROR_REASON_REQUIRED
-        && VALUE.matcher(detail.getField()).matches()) {
-      return withDetail(
-          detail.toBuilder()
-              .setReason(ErrorReason.ERROR_REASON_FEATURE_NOT_ACTIVE)
-              .setLimit("0.4")
-              .build(),
-          Status.Code.FAILED_PRECONDITION,
-          "a JSON value needs cluster version 0.4, but the node is older; upgrade all nodes, then"
-              + " run `tideline cluster finalize`",
-          requestStore);
-    }
     String store = detail.getStore().isEmpty() ? requestStore : detail.getStore();
     TimelineKey timeline =
         detail.hasTimeline() && !store.isEmpty()

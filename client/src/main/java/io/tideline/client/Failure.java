@@ -44,6 +44,16 @@ record Failure(
     return new Failure(code, status, message, "", null, "", "", "", 0, false, false, 0, null, "");
   }
 
+  /** The failure of a call of which a node of the previous release has ignored a part. */
+  static Failure needsUpgrade(String what) {
+    return local(
+        ErrorCode.FEATURE_NOT_ACTIVE,
+        Status.Code.FAILED_PRECONDITION,
+        what
+            + " needs cluster version 0.8, but the node is older; upgrade all nodes, then run"
+            + " `tideline cluster finalize`");
+  }
+
   Optional<Duration> retryAfter() {
     return retryAfterMillis > 0
         ? Optional.of(Duration.ofMillis(retryAfterMillis))

@@ -1,7 +1,7 @@
 package io.tideline.client;
 
 /**
- * Authors, their followers, and home feeds. Needs cluster version 0.6. Thread-safe.
+ * Authors, their followers, and home feeds. Thread-safe.
  *
  * <pre>{@code
  * Feed feed = client.feed("social").createStores();
@@ -99,7 +99,7 @@ public final class Feed {
 
   /**
    * An author's public page as any user sees it, with that user's own reactions marked. It is for
-   * accounts, and needs cluster version 0.7.
+   * accounts.
    */
   public HistoryPage posts(String user, String author, HistorySpec spec) {
     mark.require();

@@ -4,8 +4,8 @@ import java.util.List;
 
 /**
  * A change of one field that depends on its present value. The server applies it atomically, so
- * concurrent updates do not conflict. Needs cluster version 0.4. The builders of {@link
- * EntryUpdate} and {@link MetaUpdate} have a method for each.
+ * concurrent updates do not conflict. The builders of {@link EntryUpdate} and {@link MetaUpdate}
+ * have a method for each.
  */
 public sealed interface FieldOperation {
 

@@ -23,7 +23,7 @@ public final class HealthReport {
     return List.copyOf(reply.getStoresNotInBackupList());
   }
 
-  /** The names of the stores whose load or copy has not ended. Empty from a node before 0.7. */
+  /** The names of the stores whose load or copy has not ended. */
   public List<String> storesLoading() {
     return List.copyOf(reply.getStoresLoadingList());
   }

@@ -64,7 +64,6 @@ public final class HistoryClient {
 
   /**
    * As {@link #load}, without waiting, and with each timeline's {@link ConversationHistory#extras}.
-   * If any has a TTL, call {@link ConversationHistory#requireTimers} first.
    */
   public CompletableFuture<LoadResult> loadWithExtrasAsync(
       String store, List<TimelinePiece> pieces, Map<Identifier, Map<Long, EntryExtras>> extras) {
@@ -91,21 +90,10 @@ public final class HistoryClient {
             settings),
         response -> {
           settings.saw(response.getSessionToken());
-          if (response.getTimerCount() == 0 && hasTtls(request)) {
-            throw OlderNodes.refusal(
-                    "entries were loaded without their TTL or edit history, which", "0.6")
-                .toException();
-          }
           return new LoadResult(
               before.writtenCount() + response.getWrittenCount(),
               before.leftOutEntryCount() + response.getLeftOutEntryCount(),
               before.leftOutCursorCount() + response.getLeftOutCursorCount());
         });
-  }
-
-  private static boolean hasTtls(LoadTimelinesRequest request) {
-    return request.getPiecesList().stream()
-        .flatMap(piece -> piece.getEntriesList().stream())
-        .anyMatch(entry -> entry.getTtlMs() != 0 || entry.getEarlierCount() > 0);
   }
 }

@@ -6,7 +6,7 @@ import java.time.Instant;
 
 /**
  * Where a page of {@link Messenger#history(String, String, HistorySpec)} lies, and what it has.
- * Immutable. All but {@link #newest} and {@link #before} without a filter need nodes of 0.6.
+ * Immutable.
  */
 public final class HistorySpec {
   private final ReadHistoryRequest wire;
@@ -52,7 +52,7 @@ public final class HistorySpec {
 
   /**
    * All messages, whether the user is a member or not, as on a public page. A banned user is
-   * NOT_A_MEMBER. It is for accounts, and needs cluster version 0.7.
+   * NOT_A_MEMBER. It is for accounts.
    */
   public HistorySpec asVisitor() {
     return new HistorySpec(toWire().setAsVisitor(true));
@@ -60,11 +60,6 @@ public final class HistorySpec {
 
   ReadHistoryRequest.Builder toWire() {
     return wire.toBuilder();
-  }
-
-  /** Whether it asks for what a node before 0.6 ignores. */
-  boolean isAnchored() {
-    return wire.hasFilter() || wire.getStartCase() != ReadHistoryRequest.StartCase.START_NOT_SET;
   }
 
   @Override

@@ -9,7 +9,7 @@ import java.time.Instant;
 /**
  * The steps by which one conversation gets other entries under its ids: {@link #freeze}, {@link
  * #clear}, a load with {@link HistoryClient}, and {@link #finish}. Each may be repeated. {@code
- * tideline restore --in-place} takes them all. They need the right manage, and cluster version 0.6.
+ * tideline restore --in-place} takes them all. They need the right manage.
  *
  * <p>Threading: safe for many threads.
  */
@@ -28,7 +28,7 @@ public final class InPlaceRestore {
     return take(request(Step.STEP_UNSPECIFIED)).getCleared();
   }
 
-  /** Whether a restore has begun, and has not finished. A node before 0.7 always says no. */
+  /** Whether a restore has begun, and has not finished. */
   public boolean isFrozen() {
     return take(request(Step.STEP_UNSPECIFIED)).getFrozen();
   }

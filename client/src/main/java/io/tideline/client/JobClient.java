@@ -89,7 +89,6 @@ public final class JobClient {
     return new JobList(
         reply.getJobsList().stream().map(Job::new).toList(),
         reply.getHasMore(),
-        reply.getSilentNodeIdsList(),
-        reply.getTooOldNodeIdsList());
+        reply.getSilentNodeIdsList());
   }
 }

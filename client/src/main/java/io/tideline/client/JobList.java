@@ -8,15 +8,12 @@ import java.util.List;
  * @param jobs those that have not ended first; otherwise the newest first
  * @param hasMore whether the limit has left some out
  * @param silentNodeIds nodes whose jobs are missing, because they did not answer
- * @param tooOldNodeIds those of them whose version has no list of jobs
  */
-public record JobList(
-    List<Job> jobs, boolean hasMore, List<String> silentNodeIds, List<String> tooOldNodeIds) {
+public record JobList(List<Job> jobs, boolean hasMore, List<String> silentNodeIds) {
 
   /** Copies the lists. */
   public JobList {
     jobs = List.copyOf(jobs);
     silentNodeIds = List.copyOf(silentNodeIds);
-    tooOldNodeIds = List.copyOf(tooOldNodeIds);
   }
 }

@@ -48,10 +48,7 @@ public final class ListOptions {
     return new ListOptions(filter, true, messages, counts);
   }
 
-  /**
-   * Only messages that match are previews and unread, such as those outside threads. Needs nodes of
-   * 0.6.
-   */
+  /** Only messages that match are previews and unread, such as those outside threads. */
   public ListOptions whereMessage(Filter messageFilter) {
     return new ListOptions(filter, isFromInbox, messageFilter, counts);
   }
@@ -59,7 +56,7 @@ public final class ListOptions {
   /**
    * Also counts the unread messages that match, such as mentions, whatever {@link #whereMessage}
    * says. A call has up to four counts; see {@link Conversation#count} and {@link
-   * UnreadTotal#count}. Needs cluster version 0.6.
+   * UnreadTotal#count}.
    */
   public ListOptions counting(String name, Filter messageFilter) {
     Map<String, Filter> more = new TreeMap<>(counts);
@@ -73,18 +70,16 @@ public final class ListOptions {
     return wire;
   }
 
-  /** Whether it asks for what a node before 0.6 ignores. */
-  boolean isFiltered() {
-    return messages != null || !counts.isEmpty();
-  }
-
   @Override
   public String toString() {
     return "ListOptions[filter="
         + filter
         + ", fromInbox="
         + isFromInbox
-        + (isFiltered() ? ", messages=" + messages + ", counts=" + counts : "")
+        + ", messages="
+        + messages
+        + ", counts="
+        + counts
         + "]";
   }
 }

@@ -127,12 +127,8 @@ record MemberCalls(StoreCalls calls, MessageKeys requestIds) {
   PageIterator.ListingPage<RosterMember> rosterPage(
       TimelineKey conversation, RosterSpec spec, ByteString pageToken) {
     QueryMembersResponse page = query(conversation, spec.toWire().setPageToken(pageToken));
-    if (spec.toWire().getBanned()
-        && !page.getMembersList().stream().allMatch(one -> one.getBanned())) {
-      throw OlderNodes.refusal("listing bans", "0.7").toException();
-    }
     if (spec.toWire().hasSharedFilter() && !page.getTestedShared()) {
-      throw OlderNodes.refusal("whereShared", "0.8").toException();
+      throw Failure.needsUpgrade("whereShared").toException();
     }
     return new PageIterator.ListingPage<>(
         page.getMembersList().stream().map(RosterMember::new).toList(), page.getNextPageToken());

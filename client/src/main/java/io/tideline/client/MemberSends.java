@@ -13,7 +13,8 @@ record MemberSends(ClientCore core, CallSettings settings) {
         sendAsync(sent, sender, ttlMillis),
         true,
         interrupted -> {
-          throw new TidelineException(explain(interrupted.failure(), sent, ttlMillis), interrupted);
+          throw new TidelineException(
+              withItem(interrupted.failure(), sent, ttlMillis), interrupted);
         });
   }
 
@@ -32,7 +33,7 @@ record MemberSends(ClientCore core, CallSettings settings) {
               core.ownWrites().sent(sent.timeline(), sender, response.getSequenceId());
               return WireEntries.fromWire(response);
             },
-            failure -> explain(failure.failure(), sent, ttlMillis).toException());
+            failure -> withItem(failure.failure(), sent, ttlMillis).toException());
   }
 
   private byte[] request(AppendItem item, String sender, long ttlMillis) {
@@ -41,21 +42,8 @@ record MemberSends(ClientCore core, CallSettings settings) {
   }
 
   /** An item has no TTL, so appending it again would keep a disappearing message for ever. */
-  private static Failure explain(Failure failure, AppendItem sent, long ttlMillis) {
-    Failure explained = ofOlderNode(failure, ttlMillis);
-    return ttlMillis == 0 ? explained.withAppendItem(sent) : explained;
-  }
-
-  /** An older node discards a member's message, and misses the plain one. */
-  private static Failure ofOlderNode(Failure failure, long ttlMillis) {
-    if (failure.code() != ErrorCode.REQUIRED || !failure.field().equals("message")) {
-      return failure;
-    }
-    Failure refusal =
-        ttlMillis == 0
-            ? OlderNodes.refusal("a send")
-            : OlderNodes.refusal("a send with a TTL", "0.6");
-    return refusal.withVerdict(false, failure.isOutcomeUnknown()).withAttempts(failure.attempts());
+  private static Failure withItem(Failure failure, AppendItem sent, long ttlMillis) {
+    return ttlMillis == 0 ? failure.withAppendItem(sent) : failure;
   }
 
   void awaitDelivery(TimelineKey conversation, long sequenceId) {

@@ -217,8 +217,8 @@ public final class Message {
     }
 
     /**
-     * Puts a JSON value: an object, an array, null or a scalar. It needs cluster version 0.4. The
-     * server checks the text, which may have 64 levels, and keeps it as it is.
+     * Puts a JSON value: an object, an array, null or a scalar. The server checks the text, which
+     * may have 64 levels, and keeps it as it is.
      */
     public Builder putJson(String name, String text) {
       put(name, text);

@@ -29,7 +29,7 @@ import java.util.function.Consumer;
  * }</pre>
  *
  * <p>Its stores are {@code PREFIX_conversations}, {@code PREFIX_inboxes} and {@code
- * PREFIX_memberships}. They need cluster version 0.5. Thread-safe, and cheap to make.
+ * PREFIX_memberships}. Thread-safe, and cheap to make.
  */
 public final class Messenger {
 
@@ -101,7 +101,7 @@ public final class Messenger {
 
   /**
    * Replaces the rules of all conversations. Every write that is sent after it returns obeys them.
-   * It needs the right to manage the store, and cluster version 0.7.
+   * It needs the right to manage the store.
    */
   public void setRules(MessengerRules rules) {
     client.stores().alter(store(), StoreAlteration.builder().rules(rules).build());
@@ -146,7 +146,7 @@ public final class Messenger {
 
   /**
    * Checks conditions and changes members, roles, meta and messages, all in one atomic step. A step
-   * that is refused changes nothing. Needs cluster version 0.6; an older node refuses it.
+   * that is refused changes nothing.
    *
    * @throws TidelineException NOT_A_MEMBER; CONDITION_FAILED, whose field names the condition;
    *     CONVERSATION_CLOSED; ENTRY_NOT_FOUND
@@ -177,7 +177,7 @@ public final class Messenger {
   /**
    * Sets the application's fields of a present or former member, such as "muted". It grants no
    * access, and guards do not see these fields: give a role with {@link
-   * ConversationChange.Builder#share}. Needs cluster version 0.6.
+   * ConversationChange.Builder#share}.
    *
    * @throws TidelineException NOT_A_MEMBER if the user never was one; INVALID_NAME for a field that
    *     the cluster keeps, such as "through"
@@ -196,7 +196,7 @@ public final class Messenger {
     members.update(conversation(conversation), user, update);
   }
 
-  /** As {@link #members}, with each member's fields and cursor. Needs cluster version 0.6. */
+  /** As {@link #members}, with each member's fields and cursor. */
   public Iterable<RosterMember> roster(String conversation) {
     return roster(conversation, RosterSpec.present());
   }
@@ -207,7 +207,7 @@ public final class Messenger {
         new PageIterator<>(token -> members.rosterPage(conversation(conversation), spec, token));
   }
 
-  /** Counts a message's recipients, and those who have read it. Needs cluster version 0.6. */
+  /** Counts a message's recipients, and those who have read it. */
   public ReadBy readBy(String conversation, long sequenceId) {
     return members.readBy(conversation(conversation), sequenceId);
   }
@@ -231,7 +231,7 @@ public final class Messenger {
 
   /**
    * Makes each later message disappear at this age; {@link Duration#ZERO} switches that off.
-   * Earlier messages keep the life that they were sent with. Needs cluster version 0.6.
+   * Earlier messages keep the life that they were sent with.
    */
   public void setTimer(String conversation, Duration timer) {
     members.setTimer(conversation(conversation), timer);
@@ -309,7 +309,7 @@ public final class Messenger {
 
   /**
    * Adds a member's reaction, such as "like" or an emoji. A message takes any number, of up to 64
-   * kinds, and {@link Entry#reactions} counts them. Needs cluster version 0.6.
+   * kinds, and {@link Entry#reactions} counts them.
    *
    * @throws TidelineException NOT_A_MEMBER; ENTRY_NOT_FOUND; CONDITION_FAILED if the message is
    *     recalled; TOO_MANY
@@ -343,7 +343,7 @@ public final class Messenger {
 
   /**
    * Deletes messages for this user alone. They leave the user's history, search, list and counts,
-   * and their devices with state. Needs cluster version 0.6.
+   * and their devices with state.
    *
    * @throws TidelineException NOT_A_MEMBER; OUT_OF_RANGE beyond the last id; TOO_MANY above 1,000
    *     ids, or if the user would have more than 1,000 separate ranges hidden in the conversation
@@ -362,8 +362,7 @@ public final class Messenger {
   }
 
   /**
-   * Gives up a conversation that the user has left, so that they are a stranger to it. Needs
-   * cluster version 0.6.
+   * Gives up a conversation that the user has left, so that they are a stranger to it.
    *
    * @throws TidelineException CONDITION_FAILED if they are still a member
    */
@@ -371,7 +370,7 @@ public final class Messenger {
     of(user).forget(conversation(conversation));
   }
 
-  // --- Signals. They live only in memory, and need cluster version 0.7. ---
+  // --- Signals. They live only in memory. ---
 
   /** Shows that a member types, for six seconds. Call it again every three while they do. */
   public void typing(String conversation, String user) {
@@ -471,8 +470,6 @@ public final class Messenger {
   /**
    * As {@link #sync(String, DevicePosition)}, for example with the events for a {@link
    * DeviceState}.
-   *
-   * @throws TidelineException FEATURE_NOT_ACTIVE if it asks for state before cluster version 0.6
    */
   public DevicePage sync(String user, DevicePosition position, DeviceOptions options) {
     return Caller.await(syncAsync(user, position, options), false);

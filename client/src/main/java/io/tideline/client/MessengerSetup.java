@@ -174,8 +174,6 @@ final class MessengerSetup {
         if (!present.getOptions().equals(described.getOptions())) {
           return present;
         }
-      } else if (e.field().startsWith("update_fields")) {
-        throw new TidelineException(OlderNodes.refusal("delivery"), e);
       }
       throw e;
     }

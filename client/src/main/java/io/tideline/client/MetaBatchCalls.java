@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /** The calls of {@link MetaClient} about many timelines. */
 record MetaBatchCalls(Caller caller, MessageKeys requestIds, CallSettings settings) {
@@ -22,17 +21,7 @@ record MetaBatchCalls(Caller caller, MessageKeys requestIds, CallSettings settin
   }
 
   CompletableFuture<List<MetaPutResult>> put(MetaBatch batch) {
-    if (batch.key().isPresent()) {
-      return put(batch, batch.key().get());
-    }
-    // A cluster that is not finalized takes batches without an id.
-    return Futures.then(
-        Futures.absentIf(
-            ErrorCode.FEATURE_NOT_ACTIVE, put(batch, requestIds.next()), Function.identity()),
-        results -> results.map(CompletableFuture::completedFuture).orElseGet(() -> put(batch, "")));
-  }
-
-  private CompletableFuture<List<MetaPutResult>> put(MetaBatch batch, String requestId) {
+    String requestId = batch.key().orElseGet(requestIds::next);
     String store = batch.store();
     return new ItemRounds<MetaBatch.Item, MetaPutResult>(
             caller,

@@ -142,7 +142,7 @@ public final class MetaClient {
               WireValues.fromWire(response.getValues()),
               response.getDuplicate());
         },
-        failure -> update.needsOperations() ? WireOperations.explain(failure) : failure);
+        failure -> failure);
   }
 
   /** A timeline's meta; empty if it has none. */
@@ -185,8 +185,7 @@ public final class MetaClient {
 
   /**
    * Puts the meta of up to 1,000 timelines, 4 MiB in all. Items fail alone, so check each result.
-   * Bad input refuses the whole batch. A key makes retries safe, also after an unknown outcome,
-   * from cluster version 0.4 on.
+   * Bad input refuses the whole batch. A key makes retries safe, also after an unknown outcome.
    *
    * @return one result per item, in their order
    */

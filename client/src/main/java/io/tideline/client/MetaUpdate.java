@@ -59,7 +59,7 @@ public final class MetaUpdate {
     return fields;
   }
 
-  /** Whether it is sent as operations, which need cluster version 0.4. */
+  /** Whether it is sent as operations. */
   boolean needsOperations() {
     return !fields.operations().isEmpty() || createIfAbsent || fields.requestId() != null;
   }
@@ -93,7 +93,7 @@ public final class MetaUpdate {
 
     /**
      * Starts from empty meta if there is none, instead of failing with META_NOT_FOUND. Not with a
-     * condition or an expected revision. Needs cluster version 0.4.
+     * condition or an expected revision.
      */
     public Builder createIfAbsent() {
       this.createIfAbsent = true;

@@ -47,7 +47,7 @@ final class MultiplexStream extends ClientCall.Listener<ByteString> {
   /** After a stream that broke, or whose node is going away. */
   static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** After signs that streams do not work here: an older node, or a proxy that holds replies. */
+  /** After signs that streams do not work here: a proxy that refuses them, or holds replies. */
   static final long UNFIT_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** So many leave without waiting for the task: the node works on them while more are made. */

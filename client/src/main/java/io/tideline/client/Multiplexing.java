@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * node more than an append or a read from memory does.
  *
  * <p>A busy client opens a stream to each node, and uses it from the moment that the node has
- * accepted it. Nothing waits for a stream. So an older node, a proxy that does not stream and a
- * token that is refused all need no case of their own: calls stay plain.
+ * accepted it. Nothing waits for a stream. So a proxy that does not stream and a token that is
+ * refused need no case of their own: calls stay plain.
  *
  * <p>Thread-safe.
  *

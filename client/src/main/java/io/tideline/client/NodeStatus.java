@@ -21,8 +21,7 @@ import java.time.Instant;
  * @param replayedEntries log entries applied again at the last start
  * @param failedPartitionCount partitions among them that do not serve
  * @param damagedTableCount table files of all partitions that were found damaged
- * @param messageBytesMax limit of {@link Message#encodedBytes} there; 0 from a node that does not
- *     tell
+ * @param messageBytesMax limit of {@link Message#encodedBytes} there
  */
 public record NodeStatus(
     String nodeId,

@@ -30,9 +30,7 @@ public final class ReplicaSizes {
     return listing;
   }
 
-  /**
-   * Of a replica in the listing; empty if it is not open, or its node is silent or older than 0.5.
-   */
+  /** Of a replica in the listing; empty if it is not open, or its node is silent. */
   public Optional<FileSizes> of(PartitionStatus replica) {
     return Optional.ofNullable(sizes.get(replica));
   }

@@ -60,8 +60,7 @@ public final class RestoreClient {
    * connection breaks, the thread is interrupted or a callback throws. {@link
    * TidelineClient#jobs()} follows and cancels it.
    *
-   * @param started told of the job's id before any progress. A node before 0.5.0 tells none, and
-   *     ends the restore with the call
+   * @param started told of the job's id before any progress
    */
   public RestorePlan restoreAsJob(
       RestoreSpec spec, Consumer<String> started, Consumer<RestoreProgress> progress) {

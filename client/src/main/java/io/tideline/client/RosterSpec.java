@@ -32,7 +32,7 @@ public final class RosterSpec {
     return new RosterSpec(QueryMembersRequest.newBuilder().setAtSequenceId(sequenceId));
   }
 
-  /** Instead of the members, the banned users. Needs cluster version 0.7. */
+  /** Instead of the members, the banned users. */
   public static RosterSpec banned() {
     return new RosterSpec(QueryMembersRequest.newBuilder().setBanned(true));
   }

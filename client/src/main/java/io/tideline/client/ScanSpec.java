@@ -210,10 +210,7 @@ public final class ScanSpec {
       return this;
     }
 
-    /**
-     * Leave out CHANGE entries, as a page of history does. Recalled messages are returned. Pages
-     * from a node older than 0.5 may be short.
-     */
+    /** Leave out CHANGE entries, as a page of history does. Recalled messages are returned. */
     public Builder messagesOnly() {
       this.messagesOnly = true;
       return this;

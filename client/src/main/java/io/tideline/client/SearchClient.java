@@ -71,9 +71,6 @@ public final class SearchClient {
         Caller.await(
             call(SearchServiceGrpc.getSearchMessagesMethod(), request, spec.store(), spec.scope()),
             false);
-    if (!response.getForUser()) {
-      throw OlderNodes.refusal("a search for a user").toException();
-    }
     saw(response.getCoverage());
     return WireSearches.fromWire(spec.store(), response);
   }

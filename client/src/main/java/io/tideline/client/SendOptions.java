@@ -30,8 +30,7 @@ public final class SendOptions {
 
   /**
    * The message is deleted for everyone at this age, or by the conversation's {@linkplain
-   * Messenger#setTimer timer} if that is shorter. It has the range of a store's TTL, and needs
-   * cluster version 0.6.
+   * Messenger#setTimer timer} if that is shorter. It has the range of a store's TTL.
    */
   public SendOptions withTtl(Duration ttl) {
     // Rounded down to 0, it would keep the message for ever.

@@ -73,7 +73,7 @@ public final class StoreAlteration {
       return new StoreAlteration(this);
     }
 
-    // Programs that were compiled against 0.1 link to these six with this return type.
+    // Compiled programs link to these six with this return type.
 
     @Override
     public Builder ttl(Duration ttl) {

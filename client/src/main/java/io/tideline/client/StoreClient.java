@@ -71,38 +71,7 @@ public final class StoreClient {
                 spec.name(),
                 settings),
             true);
-    requireKept(spec, response.getStore().getOptions());
     return WireStores.description(response.getStore(), response.getPartitionsList());
-  }
-
-  /** An older node drops the options that it does not know. */
-  private static void requireKept(StoreSpec spec, io.tideline.proto.v1.StoreOptions created) {
-    if (spec.options.getColdAfterMs() > 0 && created.getColdAfterMs() == 0) {
-      throw OlderNodes.refusal(
-              "store " + spec.name() + " was created without cold_after_ms: setting it")
-          .toException();
-    }
-    if (spec.options.getTimeIds() && !created.getTimeIds()) {
-      throw OlderNodes.refusal(
-              "store " + spec.name() + " was created without time_ids: that option")
-          .toException();
-    }
-    if (spec.options.hasRules() && !created.hasRules()) {
-      throw OlderNodes.refusal(
-              "store " + spec.name() + " was created without rules: setting them", "0.7")
-          .toException();
-    }
-    if (spec.options.getOwnedConsumers() && !created.getOwnedConsumers()) {
-      throw OlderNodes.refusal(
-              "store " + spec.name() + " was created without owned_consumers: setting it")
-          .toException();
-    }
-    if ((spec.options.hasChanges() && !created.hasChanges())
-        || (spec.options.hasDelivery() && !created.hasDelivery())) {
-      throw OlderNodes.refusal(
-              "store " + spec.name() + " was created without changes and delivery: setting them")
-          .toException();
-    }
   }
 
   /** A store and its partitions. Errors: STORE_NOT_FOUND. */
@@ -320,8 +289,7 @@ public final class StoreClient {
 
   /**
    * Brings a dropped store back whole; returns when all its partitions accept writes. Errors:
-   * STORE_NOT_FOUND once its data is deleted, CONDITION_FAILED if it is not dropped,
-   * FEATURE_NOT_ACTIVE.
+   * STORE_NOT_FOUND once its data is deleted, CONDITION_FAILED if it is not dropped.
    */
   public StoreInfo recover(String store) {
     RecoverStoreRequest request =
@@ -396,7 +364,7 @@ public final class StoreClient {
    * a file of any node. That has no deadline; interrupt the thread to stop waiting. Once it has
    * begun, the cluster completes it by itself. It may be repeated.
    *
-   * <p>Errors: ERASURE_BLOCKED, STORE_NOT_FOUND, FEATURE_NOT_ACTIVE, TOO_MANY.
+   * <p>Errors: ERASURE_BLOCKED, STORE_NOT_FOUND, TOO_MANY.
    *
    * @param progress told on this thread, every few seconds, what the erasure waits for
    */

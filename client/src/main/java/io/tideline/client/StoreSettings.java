@@ -145,7 +145,6 @@ public abstract sealed class StoreSettings<B extends StoreSettings<B>>
   /**
    * Keeps accounts that may only read from creating consumers, and from working for those without
    * an owner. Call {@link ConsumerAdmin#setOwner} for their consumers first, or their workers end.
-   * It needs cluster version 0.7.
    */
   public B ownedConsumers(boolean areOwned) {
     return set("owned_consumers", areOwned);

@@ -78,7 +78,7 @@ public final class StoreSpec {
 
     /**
      * Makes the ids of a MONOTONIC store the times of their writes, in microseconds since the
-     * epoch. Only the millisecond is measured. Needs cluster version 0.5.
+     * epoch. Only the millisecond is measured.
      */
     public Builder timeIds(boolean areTimes) {
       options.setTimeIds(areTimes);
@@ -104,7 +104,7 @@ public final class StoreSpec {
       return new StoreSpec(this);
     }
 
-    // Programs that were compiled against 0.1 link to these six with this return type.
+    // Compiled programs link to these six with this return type.
 
     @Override
     public Builder ttl(Duration ttl) {

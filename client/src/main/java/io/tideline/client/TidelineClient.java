@@ -243,10 +243,7 @@ public final class TidelineClient implements AutoCloseable {
               settings.saw(response.getSessionToken());
               return WireEntries.fromWire(response);
             },
-            failure ->
-                AppendTimes.explain(failure.failure(), List.of(sent))
-                    .withAppendItem(sent)
-                    .toException());
+            failure -> failure.failure().withAppendItem(sent).toException());
   }
 
   /**
@@ -465,8 +462,7 @@ public final class TidelineClient implements AutoCloseable {
    * As {@link #recall}, and tells whether another call was first.
    *
    * @param keepFields top-level fields that stay and can still be updated, such as a thread's count
-   *     of replies. They need cluster version 0.5. A later recall removes those that it does not
-   *     name
+   *     of replies. A later recall removes those that it does not name
    */
   public Removal tryRecall(
       TimelineKey timeline, long sequenceId, boolean announce, String... keepFields) {
@@ -606,13 +602,7 @@ public final class TidelineClient implements AutoCloseable {
             bytes -> {
               EntryPages.Reply reply = EntryPages.scan(bytes);
               settings.saw(reply.sessionToken());
-              List<Entry> entries = reply.parts().get(0).entries();
-              if (spec.isMessagesOnly()) {
-                // A node older than 0.5 sends all kinds.
-                entries =
-                    entries.stream().filter(entry -> entry.kind() == EntryKind.MESSAGE).toList();
-              }
-              return new Page(entries, reply.parts().get(0).coverage());
+              return new Page(reply.parts().get(0).entries(), reply.parts().get(0).coverage());
             });
   }
 

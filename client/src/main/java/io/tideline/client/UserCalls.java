@@ -11,10 +11,8 @@ import io.tideline.proto.v1.ListUserConversationsRequest;
 import io.tideline.proto.v1.OwnWrite;
 import io.tideline.proto.v1.ReadFeedRequest;
 import io.tideline.proto.v1.ReadHistoryRequest;
-import io.tideline.proto.v1.ReadHistoryResponse;
 import io.tideline.proto.v1.SyncInboxRequest;
 import io.tideline.proto.v1.TotalUnreadRequest;
-import io.tideline.proto.v1.TotalUnreadResponse;
 import io.tideline.proto.v1.UserServiceGrpc;
 import java.util.Collection;
 import java.util.List;
@@ -69,18 +67,7 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
             .setUser(user)
             .setTimeline(WireValues.toWire(conversation))
             .build();
-    ReadHistoryResponse page = calls.read(UserServiceGrpc.getReadHistoryMethod(), request);
-    requireObeyed(spec.isAnchored(), page.getIsAnchored(), "a history with this start or a filter");
-    if (request.getAsVisitor() && !page.getAsVisitor()) {
-      throw OlderNodes.refusal("a visitor's history", "0.7").toException();
-    }
-    return new HistoryPage(page);
-  }
-
-  private static void requireObeyed(boolean isAsked, boolean isConfirmed, String what) {
-    if (isAsked && !isConfirmed) {
-      throw OlderNodes.refusal(what, "0.6").toException();
-    }
+    return new HistoryPage(calls.read(UserServiceGrpc.getReadHistoryMethod(), request));
   }
 
   FeedPage feed(FeedSpec spec) {
@@ -116,9 +103,7 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
     RepeatedPage repeated =
         new RepeatedPage(
             core.caller(), calls.settings(), settings -> list(request.build(), settings));
-    ConversationPage page = Caller.await(repeated.fetch(), false);
-    requireObeyed(options.isFiltered(), page.isFiltered, "a list with a message filter or counts");
-    return page;
+    return Caller.await(repeated.fetch(), false);
   }
 
   private CompletableFuture<ConversationPage> list(
@@ -148,10 +133,7 @@ record UserCalls(ClientCore core, StoreCalls calls, IdentifierValue user) {
     if (options.messages != null) {
       request.setMessageFilter(WireValues.toWire(options.messages));
     }
-    TotalUnreadResponse total = calls.read(UserServiceGrpc.getTotalUnreadMethod(), request.build());
-    requireObeyed(
-        options.isFiltered(), total.getIsFiltered(), "a badge with a message filter or counts");
-    return new UnreadTotal(total);
+    return new UnreadTotal(calls.read(UserServiceGrpc.getTotalUnreadMethod(), request.build()));
   }
 
   private List<OwnWrite> ownWrites() {

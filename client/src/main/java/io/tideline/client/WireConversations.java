@@ -24,8 +24,7 @@ final class WireConversations {
       ListConversationsResponse.NEXT_PAGE_TOKEN_FIELD_NUMBER << 3 | DELIMITED;
   private static final int SESSION_TOKEN =
       ListConversationsResponse.SESSION_TOKEN_FIELD_NUMBER << 3 | DELIMITED;
-  private static final int IS_FILTERED =
-      ListConversationsResponse.IS_FILTERED_FIELD_NUMBER << 3 | VARINT;
+
   private static final int COUNTS =
       io.tideline.proto.v1.Conversation.COUNTS_FIELD_NUMBER << 3 | DELIMITED;
   private static final int COUNT_NAME = 1 << 3 | DELIMITED;
@@ -90,7 +89,6 @@ final class WireConversations {
   }
 
   private ConversationPage page(Consumer<ByteString> session) throws IOException {
-    boolean isFiltered = false;
     List<Conversation> conversations = new ArrayList<>();
     ByteString nextPageToken = ByteString.EMPTY;
     ByteString sessionToken = ByteString.EMPTY;
@@ -98,13 +96,12 @@ final class WireConversations {
       switch (tag) {
         case CONVERSATIONS -> conversations.add(conversation());
         case NEXT_PAGE_TOKEN -> nextPageToken = in.readBytes();
-        case IS_FILTERED -> isFiltered = in.readBool();
         case SESSION_TOKEN -> sessionToken = in.readBytes();
         default -> reader.skip(tag);
       }
     }
     session.accept(sessionToken);
-    return new ConversationPage(conversations, nextPageToken, isFiltered);
+    return new ConversationPage(conversations, nextPageToken);
   }
 
   private Conversation conversation() throws IOException {

@@ -20,8 +20,6 @@ final class WireDevicePages {
   private static final int POSITION = SyncInboxResponse.POSITION_FIELD_NUMBER << 3 | DELIMITED;
   private static final int HAS_MORE = SyncInboxResponse.HAS_MORE_FIELD_NUMBER << 3 | VARINT;
   private static final int PATCH = SyncInboxResponse.POSITION_PATCH_FIELD_NUMBER << 3 | DELIMITED;
-  private static final int WITH_STATE = SyncInboxResponse.WITH_STATE_FIELD_NUMBER << 3 | VARINT;
-  private static final int IS_FILTERED = SyncInboxResponse.IS_FILTERED_FIELD_NUMBER << 3 | VARINT;
 
   private static final int KIND = io.tideline.proto.v1.DeviceEvent.KIND_FIELD_NUMBER << 3 | VARINT;
   private static final int CONVERSATION =
@@ -57,8 +55,6 @@ final class WireDevicePages {
         case POSITION -> rest.setPosition(in.readBytes());
         case HAS_MORE -> rest.setHasMore(in.readBool());
         case PATCH -> rest.setPositionPatch(in.readBytes());
-        case WITH_STATE -> rest.setWithState(in.readBool());
-        case IS_FILTERED -> rest.setIsFiltered(in.readBool());
         default -> reader.skip(tag);
       }
     }

@@ -144,7 +144,7 @@ final class WireMultiplex {
         : null;
   }
 
-  /** The methods that a node's headers name. Older nodes name none. */
+  /** The methods that a node's headers name. A proxy may have dropped them. */
   static Set<String> methodsIn(Metadata headers) {
     String names = headers.get(METHODS);
     return names == null ? Set.of() : Set.copyOf(List.of(names.split(",", -1)));

@@ -1,6 +1,5 @@
 package io.tideline.client;
 
-import io.grpc.Status;
 import io.tideline.proto.v1.FieldOperation.Builder;
 import io.tideline.proto.v1.StringList;
 import java.util.LinkedHashMap;
@@ -39,21 +38,5 @@ final class WireOperations {
 
   private static Builder builder() {
     return io.tideline.proto.v1.FieldOperation.newBuilder();
-  }
-
-  /** The failure of an update with operations. An older node discards them and finds no change. */
-  static TidelineException explain(TidelineException thrown) {
-    Failure failure = thrown.failure();
-    if (failure.code() != ErrorCode.REQUIRED || !failure.field().equals("set_fields")) {
-      return thrown;
-    }
-    return Failure.local(
-            ErrorCode.FEATURE_NOT_ACTIVE,
-            Status.Code.FAILED_PRECONDITION,
-            "an update with operations needs cluster version 0.4, but the node is older; upgrade"
-                + " all nodes, then run `tideline cluster finalize`")
-        .withVerdict(false, failure.isOutcomeUnknown())
-        .withAttempts(failure.attempts())
-        .toException();
   }
 }

@@ -14,7 +14,7 @@ final class WireQueries {
   private WireQueries() {}
 
   static io.tideline.proto.v1.Query toWire(Query query) {
-    return SearchBoxes.withFallback(toWire(query, 1));
+    return toWire(query, 1);
   }
 
   private static io.tideline.proto.v1.Query toWire(Query query, int depth) {

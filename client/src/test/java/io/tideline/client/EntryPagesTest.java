@@ -77,11 +77,8 @@ final class EntryPagesTest {
                       .getRowBuilder()
                       .clearError());
       ByteString bytes = drawn.build().toByteString();
-      SyncInboxRequest request =
-          SyncInboxRequest.newBuilder()
-              .setStore("rooms")
-              .setWithState(drawn.getWithState())
-              .build();
+      SyncInboxRequest request = SyncInboxRequest.newBuilder().setStore("rooms").build();
+
       DevicePage expected = new DevicePage(request, SyncInboxResponse.parseFrom(bytes));
       assertThat(partsOf(WireDevicePages.read(request, bytes)))
           .as("seed %d", seed)

@@ -63,27 +63,6 @@ class MessengerTest {
   }
 
   @Test
-  void whatAnOlderNodeIgnoresIsNoSuccess() {
-    StoreSpec spec =
-        StoreSpec.builder("log")
-            .identifierField("name", IdentifierType.STRING)
-            .changes(Duration.ofDays(1))
-            .build();
-
-    assertThatThrownBy(() -> chat.search("ana", "secret"))
-        .hasMessageContaining("FEATURE_NOT_ACTIVE");
-    assertThatThrownBy(() -> client.stores().create(spec))
-        .hasMessageContaining("created without changes");
-    DeviceOptions state = DeviceOptions.defaults().withState();
-    assertThatThrownBy(() -> chat.sync("ana", DevicePosition.START, state))
-        .hasMessageContaining("state needs cluster version 0.6");
-    try (DeviceTail tail = chat.tail("ana", DevicePosition.START, state)) {
-      assertThatThrownBy(() -> tail.next(Duration.ofMinutes(1)))
-          .hasMessageContaining("state needs cluster version 0.6");
-    }
-  }
-
-  @Test
   void aTakeOverThatFailedIsResumedAndKeepsOtherAnnotations() {
     Store.Builder first = Store.newBuilder().setName(chat.store());
     first

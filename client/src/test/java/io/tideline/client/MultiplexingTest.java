@@ -293,7 +293,7 @@ final class MultiplexingTest {
   }
 
   @Test
-  void anOlderNodeGetsPlainCallsAndIsAskedAgainLater() {
+  void aRefusedStreamLeavesCallsPlainAndIsTriedAgainLater() {
     streams.mode(FakeStreams.Mode.UNIMPLEMENTED);
     beBusy();
     until(() -> !isStreamed(this::scan) && streams.asked() == 1);

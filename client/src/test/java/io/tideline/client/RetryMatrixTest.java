@@ -11,7 +11,6 @@ import static io.grpc.Status.Code.RESOURCE_EXHAUSTED;
 import static io.grpc.Status.Code.UNAVAILABLE;
 import static io.grpc.Status.Code.UNKNOWN;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grpc.Status;
@@ -208,7 +207,7 @@ class RetryMatrixTest {
         new Operation(
             "ReadMemberExtras",
             WriteKind.READ,
-            c -> c.history().conversations("chat").requireMemberExtras()),
+            c -> c.history().conversations("chat").withMemberExtras(List.of())),
         new Operation("Scan", WriteKind.READ, c -> c.scanPage(ScanSpec.of(TIMELINE))),
         new Operation("Heads", WriteKind.READ, c -> c.head(TIMELINE)),
         new Operation(
@@ -421,13 +420,6 @@ class RetryMatrixTest {
     assertThat(ids.stream().distinct()).hasSize(3);
     assertThat(ids.get(0)).isEqualTo(ids.get(1));
     assertThat(ids.get(2)).isEqualTo(ids.get(3));
-  }
-
-  @Test
-  void aRecallFailsIfAnOlderNodeHasIgnoredTheFieldsToKeep() {
-    assertThatThrownBy(() -> client.tryRecall(TIMELINE, 1, false, "replies"))
-        .isInstanceOf(TidelineException.class)
-        .hasMessageContaining("has removed them too");
   }
 
   @Test

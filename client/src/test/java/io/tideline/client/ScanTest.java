@@ -8,7 +8,6 @@ import io.grpc.Status;
 import io.tideline.client.testing.FakeServer;
 import io.tideline.client.testing.FakeTimelines;
 import io.tideline.client.testing.Fault;
-import io.tideline.proto.v1.CountUnreadResponse;
 import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.ScanResponse;
 import io.tideline.proto.v1.TimelineId;
@@ -67,39 +66,6 @@ class ScanTest {
 
   private List<ScanRequest> asked() {
     return server.services().received("Scan", ScanRequest.class);
-  }
-
-  @Test
-  void changesFromAnOlderNodeAreNoMessages() {
-    ScanResponse.Builder page = ScanResponse.newBuilder();
-    page.addEntriesBuilder()
-        .setSequenceId(1)
-        .setKind(io.tideline.proto.v1.EntryKind.ENTRY_KIND_MESSAGE);
-    page.addEntriesBuilder()
-        .setSequenceId(2)
-        .setKind(io.tideline.proto.v1.EntryKind.ENTRY_KIND_CHANGE);
-    page.getCoverageBuilder()
-        .setStatus(io.tideline.proto.v1.CoverageStatus.COVERAGE_STATUS_COMPLETE);
-    server.services().script("Scan", request -> page.build());
-    CountUnreadResponse.Builder counted = CountUnreadResponse.newBuilder();
-    counted
-        .addResultsBuilder()
-        .getUnreadBuilder()
-        .setCount(2)
-        .setChangeCount(1)
-        .setFirstUnreadSequenceId(1);
-    server.services().script("CountUnread", request -> counted.build());
-
-    assertThat(ids(client.scan(room().messagesOnly().build()))).containsExactly(1L);
-    assertThat(asked()).singleElement().matches(ScanRequest::getMessagesOnly);
-    assertThat(
-            client
-                .cursors()
-                .unreadMessages("chat", "ana", List.of(ROOM.identifier()))
-                .get(0)
-                .orThrow()
-                .count())
-        .isOne();
   }
 
   @Test

@@ -19,11 +19,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
-import com.google.protobuf.Descriptors.Descriptor;
-import com.google.protobuf.Descriptors.FileDescriptor;
-import com.google.protobuf.DiscardUnknownFieldsParser;
-import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.TextFormat;
 import io.tideline.client.search.AggregateSpec;
 import io.tideline.client.search.FieldType;
@@ -115,43 +110,8 @@ class SearchMappingTest {
   @ParameterizedTest
   @MethodSource("queries")
   void aQueryIsSentAsItReads(Query query, String expected) throws Exception {
-    assertThat(io.tideline.proto.v1.Query.parseFrom(WireQueries.toWire(query).toByteString()))
+    assertThat(WireQueries.toWire(query))
         .isEqualTo(wire(io.tideline.proto.v1.Query.class, expected));
-  }
-
-  @Test
-  void aNodeWithoutSearchBoxesReadsEachAsAMatch() throws Exception {
-    Query query =
-        and(
-            Query.searchBox("t", "a").prefix(),
-            filter(Query.searchBox("t", "b*")),
-            not(Query.searchBox("t", "c")),
-            or(Query.searchBox("u", "d"), exists("e")));
-
-    assertThat(readWithoutSearchBoxes(WireQueries.toWire(query)))
-        .isEqualTo(
-            WireQueries.toWire(
-                and(
-                    match("t", "a").prefix(),
-                    filter(match("t", "b*").prefix()),
-                    not(match("t", "c")),
-                    or(match("u", "d"), exists("e")))));
-  }
-
-  private static io.tideline.proto.v1.Query readWithoutSearchBoxes(io.tideline.proto.v1.Query sent)
-      throws Exception {
-    Descriptor type = sent.getDescriptorForType();
-    FileDescriptorProto.Builder file = type.getFile().toProto().toBuilder();
-    file.getMessageTypeBuilder(type.getIndex())
-        .removeField(type.findFieldByName("search_box").getIndex());
-    Descriptor older =
-        FileDescriptor.buildFrom(
-                file.build(), type.getFile().getDependencies().toArray(FileDescriptor[]::new))
-            .findMessageTypeByName(type.getName());
-    DynamicMessage read =
-        DiscardUnknownFieldsParser.wrap(DynamicMessage.getDefaultInstance(older).getParserForType())
-            .parseFrom(sent.toByteString());
-    return io.tideline.proto.v1.Query.parseFrom(read.toByteString());
   }
 
   @Test

@@ -12,7 +12,6 @@ import io.tideline.proto.v1.DescribeStoreResponse;
 import io.tideline.proto.v1.ErrorReason;
 import io.tideline.proto.v1.ListConversationsResponse;
 import io.tideline.proto.v1.PartitionDescriptor;
-import io.tideline.proto.v1.SearchMessagesResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -56,11 +55,6 @@ class UserReadsTest {
   @Test
   void listsBadgesAndSearchesGoToTheMemberships() {
     place("of", unnamed);
-    unnamed
-        .services()
-        .script(
-            "SearchMessages",
-            request -> SearchMessagesResponse.newBuilder().setForUser(true).build());
     repeatUntilReceived(unnamed, "TotalUnread", () -> chat.unread("ana"));
 
     assertThat(chat.conversations("ana")).isEmpty();

@@ -38,8 +38,7 @@ public final class Policy extends AbstractList<PolicyRule> {
   }
 
   /**
-   * The same, and members may list and tail the cursors of all readers in this store. It needs
-   * cluster version 0.4.
+   * The same, and members may list and tail the cursors of all readers in this store.
    *
    * @throws IllegalArgumentException if no rule names the store
    */
@@ -52,7 +51,7 @@ public final class Policy extends AbstractList<PolicyRule> {
 
   /**
    * The same, and members may act in their own name in this store, which has a messenger's
-   * conversations. It needs cluster version 0.7.
+   * conversations.
    *
    * @throws IllegalArgumentException if no rule names the store
    */

@@ -23,7 +23,7 @@ public final class FakeStreams {
 
   /** What becomes of a new stream. */
   public enum Mode {
-    /** As on a node that is older than the method. */
+    /** As behind a proxy that has no route for the method. */
     UNIMPLEMENTED,
     /** As behind a proxy that waits for the end of the request. */
     IGNORED,

@@ -274,7 +274,7 @@ public final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  /** An older node would restore the conversations alone. */
+  /** The backup may lack a store, or hold the conversations without their delivery. */
   private void requireWholeMessenger(RestorePlan plan) {
     if (plan.stores().size() < MESSENGER_STORES) {
       throw new ToolException(
@@ -282,7 +282,7 @@ public final class RestoreCommand implements Callable<Integer> {
           "the plan has only "
               + plan.stores().stream().map(RestoredStore::sourceName).toList()
               + " of the messenger's three stores",
-          "Nothing was restored. Choose another --time, call a node of 0.6, or restore each with --store.");
+          "Nothing was restored. Choose another --time, or restore each with --store.");
     }
   }
 

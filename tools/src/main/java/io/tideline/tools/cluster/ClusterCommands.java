@@ -87,10 +87,10 @@ public final class ClusterCommands {
     @Override
     public Integer call() {
       Output output = outputOptions.output(context);
-      HealthAnswer answer;
+      HealthReport answer;
       RecentCrashes crashes;
       try (TidelineClient client = connection.connect()) {
-        answer = HealthAnswer.ask(client.admin(), lagMax);
+        answer = client.admin().healthReport(lagMax);
         crashes = RecentCrashes.ask(client.admin(), output);
       } catch (TidelineException refused) {
         if (!LostMajority.isAwaited(refused)) {
@@ -133,7 +133,7 @@ public final class ClusterCommands {
       }
     }
 
-    private void report(Output output, HealthAnswer answer, RecentCrashes crashes) {
+    private void report(Output output, HealthReport answer, RecentCrashes crashes) {
       ClusterHealth health = answer.health();
       ClusterHealth.State state = health.state();
       List<ClusterHealth.Node> nodes = health.nodes();
@@ -164,7 +164,7 @@ public final class ClusterCommands {
         lines.add("- " + problem.what());
         lines.add("  " + problem.advice());
       }
-      answer.report().ifPresent(report -> addNotes(report, lines, json));
+      addNotes(answer, lines, json);
       crashes.addTo(lines, json);
       json.put("finalize_due", versions.isFinalizeDue());
       UpgradeCommands.nextStep(versions).ifPresent(lines::add);

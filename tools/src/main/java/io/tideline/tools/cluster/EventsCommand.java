@@ -110,9 +110,7 @@ public final class EventsCommand implements Callable<Integer> {
       output.note("There are more; raise --limit, or filter.");
     }
     for (String node : found.silentNodeIds()) {
-      String why =
-          found.tooOldNodeIds().contains(node) ? "its version is too old" : "it does not answer";
-      output.warn("The events of " + node + " are missing: " + why + ".");
+      output.warn("The events of " + node + " are missing: it does not answer.");
     }
     return ExitCode.okIf(found.silentNodeIds().isEmpty());
   }

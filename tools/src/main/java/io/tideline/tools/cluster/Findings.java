@@ -1,11 +1,9 @@
 package io.tideline.tools.cluster;
 
 import io.tideline.client.ClusterHealth;
-import io.tideline.client.ClusterVersions;
 import io.tideline.client.NodeInfo;
 import io.tideline.client.PartitionInfo;
 import io.tideline.client.PartitionStatus;
-import io.tideline.proto.v1.HealthProblem;
 import io.tideline.proto.v1.NodeHealth;
 import io.tideline.proto.v1.PartitionDescriptor;
 import io.tideline.proto.v1.ReplicaState;
@@ -14,32 +12,16 @@ import io.tideline.server.health.PartitionState;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Applies the server's {@link Diagnosis} to the listings that nodes of every release give. */
+/** Applies the server's {@link Diagnosis} to the listings of nodes and replicas. */
 record Findings(List<NodeInfo> nodes, List<PartitionView> partitions) {
 
-  ClusterHealth health(long lagMax, ClusterVersions versions) {
-    List<HealthProblem> problems = Diagnosis.of(nodeStates(), partitionStates(), lagMax);
-    return new ClusterHealth(
-        ClusterHealth.State.valueOf(Diagnosis.state(problems).name().replace("HEALTH_STATE_", "")),
-        forPeople(problems),
-        nodes.stream()
-            .map(node -> new ClusterHealth.Node(node.nodeId(), node.grpcAddress(), node.alive()))
-            .toList(),
-        partitions.size(),
-        versions);
-  }
-
   List<ClusterHealth.Problem> againstStopping(String nodeId, long lagMax) {
-    return forPeople(Diagnosis.againstStopping(nodeId, nodeStates(), partitionStates(), lagMax));
-  }
-
-  private static List<ClusterHealth.Problem> forPeople(List<HealthProblem> problems) {
-    return problems.stream()
+    return Diagnosis.againstStopping(nodeId, nodeStates(), partitionStates(), lagMax).stream()
         .map(problem -> new ClusterHealth.Problem(problem.getWhat(), problem.getAdvice()))
         .toList();
   }
 
-  private List<NodeHealth> nodeStates() {
+  List<NodeHealth> nodeStates() {
     return nodes.stream()
         .map(
             node ->
@@ -52,7 +34,7 @@ record Findings(List<NodeInfo> nodes, List<PartitionView> partitions) {
         .toList();
   }
 
-  private List<PartitionState> partitionStates() {
+  List<PartitionState> partitionStates() {
     return partitions.stream().map(Findings::state).toList();
   }
 

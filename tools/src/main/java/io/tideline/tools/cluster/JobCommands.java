@@ -171,11 +171,7 @@ public final class JobCommands {
         output.note("There are more; raise --limit, or choose a --kind.");
       }
       for (String node : found.silentNodeIds()) {
-        String why =
-            found.tooOldNodeIds().contains(node)
-                ? "its version is too old; upgrade it"
-                : "it does not answer";
-        output.warn("The jobs of " + node + " are missing: " + why + ".");
+        output.warn("The jobs of " + node + " are missing: it does not answer.");
       }
       return ExitCode.okIf(found.silentNodeIds().isEmpty());
     }

@@ -34,10 +34,7 @@ record RecentCrashes(List<String> nodeIds) {
               .sorted()
               .toList());
     } catch (TidelineException e) {
-      // Nodes before 0.5 keep no events.
-      if (!e.status().equals("UNIMPLEMENTED")) {
-        output.warn("Recent crashes are unknown: " + e.getMessage());
-      }
+      output.warn("Recent crashes are unknown: " + e.getMessage());
       return new RecentCrashes(List.of());
     }
   }

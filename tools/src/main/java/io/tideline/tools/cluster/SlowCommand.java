@@ -114,7 +114,7 @@ public final class SlowCommand implements Callable<Integer> {
       output.note("There are more; raise --limit, or filter.");
     }
     for (String node : found.silentNodeIds()) {
-      output.warn("The calls of " + node + " are missing: it does not answer, or is too old.");
+      output.warn("The calls of " + node + " are missing: it does not answer.");
     }
     return ExitCode.okIf(found.silentNodeIds().isEmpty());
   }

@@ -120,7 +120,7 @@ public final class StatusCommand implements Callable<Integer> {
 
     Map<String, Integer> copies =
         stores.stream().collect(Collectors.toMap(StoreInfo::name, s -> s.options().replicas()));
-    ClusterHealth health = HealthAnswer.ask(client.admin(), Diagnosis.LAG_MAX_DEFAULT).health();
+    ClusterHealth health = client.admin().health(Diagnosis.LAG_MAX_DEFAULT);
     ObjectNode json = Json.object();
     json.put("state", health.state().name())
         .put("node_count", nodes.size())

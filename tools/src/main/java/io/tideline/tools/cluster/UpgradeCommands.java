@@ -7,7 +7,6 @@ import io.tideline.client.ClusterVersions;
 import io.tideline.client.NodeInfo;
 import io.tideline.client.PartitionInfo;
 import io.tideline.client.TidelineClient;
-import io.tideline.client.TidelineException;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.Json;
 import io.tideline.tools.cli.OutputOptions;
@@ -87,7 +86,7 @@ public final class UpgradeCommands {
     @Override
     public Integer call() {
       try (TidelineClient client = connection.connect()) {
-        String active = finalizeUpgrade(client);
+        String active = client.admin().finalizeUpgrade();
         outputOptions
             .output(context)
             .done(
@@ -95,20 +94,6 @@ public final class UpgradeCommands {
                 Json.object().put("cluster_version", active));
       }
       return ExitCode.OK;
-    }
-
-    private static String finalizeUpgrade(TidelineClient client) {
-      try {
-        return client.admin().finalizeUpgrade();
-      } catch (TidelineException e) {
-        if (!e.status().equals("UNIMPLEMENTED")) {
-          throw e;
-        }
-        throw new ToolException(
-            ExitCode.FAILED,
-            "The upgrade is waiting for " + waitedFor(client.admin().versions()) + ".",
-            "Upgrade these nodes, then run the command again.");
-      }
     }
   }
 

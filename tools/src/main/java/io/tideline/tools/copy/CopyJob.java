@@ -71,7 +71,7 @@ final class CopyJob {
   }
 
   Counts run(Progress progress) throws IOException {
-    try (StoreSource from = source.read(prefix, target, warnings);
+    try (StoreSource from = source.read(prefix, target);
         StoreSource to = readTarget()) {
       Differences differences = new Differences(from, to, ancestry, progress);
       while (!differences.isTargetChecked()) {
@@ -85,7 +85,7 @@ final class CopyJob {
     }
     held.clear();
     heldBytes = 0;
-    try (StoreSource from = source.read(prefix, target, warnings);
+    try (StoreSource from = source.read(prefix, target);
         StoreSource to = readTarget()) {
       Differences again = new Differences(from, to, ancestry, progress);
       Counts counts = write(again);

@@ -307,7 +307,7 @@ final class MessengerCopy {
       var _ =
           client.stores().alter(name, StoreAlteration.builder().rules(definition.rules()).build());
     }
-    if (definition.hasOwnedConsumers()) { // A cluster before 0.7 refuses even false.
+    if (definition.hasOwnedConsumers()) {
       var _ = client.stores().alter(name, StoreAlteration.builder().ownedConsumers(true).build());
     }
     definition

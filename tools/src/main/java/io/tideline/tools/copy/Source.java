@@ -24,7 +24,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The store that is copied. Its errors say that they are the source's, not the target's. */
@@ -74,6 +73,7 @@ final class Source implements AutoCloseable {
         return new Source(endpoint, client, old, old.store(name), null);
       }
       StoreDefinition definition = client.stores().definition(name);
+      requireFloor(endpoint, client, name);
       return new Source(endpoint, client, null, definition.info(), definition);
     } catch (RuntimeException failure) {
       client.close();
@@ -81,6 +81,26 @@ final class Source implements AutoCloseable {
         old.close();
       }
       throw failure instanceof TidelineException refused ? failed(endpoint, refused) : failure;
+    }
+  }
+
+  /**
+   * Refuses a source below cluster version 0.7, which cannot tell all that a copy must carry. To
+   * read the version needs the right to monitor, so this makes an empty call that came with 0.7.
+   */
+  private static void requireFloor(String endpoint, TidelineClient client, String store) {
+    try {
+      var _ = client.history().conversations(store).withMemberExtras(List.of());
+    } catch (TidelineException refused) {
+      if (refused.code() != ErrorCode.FEATURE_NOT_ACTIVE
+          && refused.code() != ErrorCode.NOT_IMPLEMENTED) {
+        throw refused;
+      }
+      throw new ToolException(
+          ExitCode.FAILED,
+          "the source " + endpoint + " has a cluster version below 0.7, so nothing was copied",
+          "Upgrade the source and finalize it, as docs/operating/upgrades.md says. Then repeat the command.",
+          refused);
     }
   }
 
@@ -117,8 +137,7 @@ final class Source implements AutoCloseable {
   }
 
   /** A new stream, which has every write that was acknowledged before. */
-  StoreSource read(List<Value> prefix, StoreInfo target, Consumer<String> warnings)
-      throws IOException {
+  StoreSource read(List<Value> prefix, StoreInfo target) throws IOException {
     OldHeads heads = old == null ? null : OldHeads.list(old, client, store.name(), prefix);
     ClusterSource items =
         heads == null
@@ -127,7 +146,8 @@ final class Source implements AutoCloseable {
     if (lifetime(target).compareTo(lifetime(store)) > 0) {
       items.trimExpired();
     }
-    StoreSource whole = new MembershipSource(items, client, warnings);
+    // Version 0.1 has no messengers, so a field of its meta may only look like a member's.
+    StoreSource whole = old == null ? new MembershipSource(items, client) : items;
     return new StoreSource() {
       @Override
       public StoreInfo store() {

@@ -20,7 +20,8 @@ final class SourceOptions {
       paramLabel = "HOST:PORT",
       required = true,
       converter = ConnectionOptions.EndpointConverter.class,
-      description = "Any node of the source cluster, its gRPC port. It may run version 0.1.")
+      description =
+          "Any node of the source cluster, its gRPC port. It needs cluster version 0.7 or later; 'store copy' also reads 0.1.")
   private String endpoint;
 
   @Option(

@@ -181,12 +181,12 @@ public final class EditCommands {
         target
             .output(context)
             .done(
-                (cameLate(removal) ? "Nothing was left of timeline " : "Dropped timeline ")
+                (removal.changed() ? "Dropped timeline " : "Nothing was left of timeline ")
                     + target.timeline()
                     + "; its numbering goes on after "
                     + last
                     + ".",
-                withChanged(Json.object().put("last_sequence_id", last), removal));
+                Json.object().put("last_sequence_id", last).put("changed", removal.changed()));
       }
       return ExitCode.OK;
     }
@@ -197,18 +197,12 @@ public final class EditCommands {
     long id = target.sequenceId();
     OptionalLong change = removal.changeSequenceId();
     String what =
-        cameLate(removal)
-            ? "Entry " + id + " was already " + verb.toLowerCase(Locale.ROOT)
-            : verb + " entry " + id;
-    target.output(context).done(what + announced(change), withChanged(json(id, change), removal));
-  }
-
-  private static boolean cameLate(Removal removal) {
-    return removal.isKnown() && !removal.changed();
-  }
-
-  private static ObjectNode withChanged(ObjectNode json, Removal removal) {
-    return removal.isKnown() ? json.put("changed", removal.changed()) : json;
+        removal.changed()
+            ? verb + " entry " + id
+            : "Entry " + id + " was already " + verb.toLowerCase(Locale.ROOT);
+    target
+        .output(context)
+        .done(what + announced(change), json(id, change).put("changed", removal.changed()));
   }
 
   private static String announced(OptionalLong change) {

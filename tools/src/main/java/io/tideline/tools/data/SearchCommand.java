@@ -215,8 +215,7 @@ public final class SearchCommand implements Callable<Integer> {
       SearchClient client, SearchTarget.Asked asked, PageToken from, Output output) {
     SearchSpec first = typed(() -> page(asked, from.ofNode(), total));
     HitTable table = new HitTable(first, target.kind(), output);
-    SearchResult<ObjectNode> page =
-        asked.send(sent -> fetch(client, page(sent, from.ofNode(), total)));
+    SearchResult<ObjectNode> page = fetch(client, first);
     OptionalLong counted = page.total();
     Map<Long, SearchCoverage.Partition> missing = new TreeMap<>();
     long shown = 0;
@@ -227,8 +226,7 @@ public final class SearchCommand implements Callable<Integer> {
       if (!all || page.nextPageToken().isEmpty()) {
         break;
       }
-      String token = page.nextPageToken().get();
-      page = asked.send(sent -> fetch(client, page(sent, token, false)));
+      page = fetch(client, page(asked, page.nextPageToken().get(), false));
     }
     Optional<String> next =
         page.nextPageToken().map(token -> new PageToken(token, from.now()).write());
@@ -277,7 +275,7 @@ public final class SearchCommand implements Callable<Integer> {
 
   private void aggregate(SearchClient client, SearchTarget.Asked asked, Output output) {
     AggregateSpec aggregation = typed(() -> aggregation(asked));
-    AggregateResult result = asked.send(sent -> client.aggregate(aggregation(sent)));
+    AggregateResult result = client.aggregate(aggregation);
     GroupJson json = new GroupJson(aggregation, asked.fields(), target.zone());
     output.list(json.columns(), result.groups().stream().map(json::write), "");
     end(

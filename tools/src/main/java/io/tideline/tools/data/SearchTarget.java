@@ -10,13 +10,10 @@ import io.tideline.server.search.syntax.QuerySyntaxException;
 import io.tideline.tools.cli.ExitCode;
 import io.tideline.tools.cli.ToolException;
 import io.tideline.tools.query.QueryText;
-import io.tideline.tools.query.SearchBoxFallback;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -67,21 +64,7 @@ final class SearchTarget extends StoreTarget {
 
   /** What was typed, read with the schemas of the store. */
   record Asked(
-      String store, QueryFields fields, Query query, SearchScope scope, List<String> warnings) {
-
-    /** Runs a call with this, in a form that the cluster's version takes. */
-    <T> T send(Function<Asked, T> call) {
-      return SearchBoxFallback.run(rewrite -> call.apply(rewritten(rewrite)));
-    }
-
-    private Asked rewritten(UnaryOperator<Query> rewrite) {
-      SearchScope within =
-          scope instanceof SearchScope.ByMeta meta
-              ? new SearchScope.ByMeta(meta.store(), rewrite.apply(meta.query()))
-              : scope;
-      return new Asked(store, fields, rewrite.apply(query), within, warnings);
-    }
-  }
+      String store, QueryFields fields, Query query, SearchScope scope, List<String> warnings) {}
 
   IndexKind kind() {
     return meta ? IndexKind.META : IndexKind.MESSAGES;

@@ -246,6 +246,6 @@ public final class DumpCommand implements Callable<Integer> {
             new ConversationSource(timelines, history, header.prefix(), start),
             history,
             header.prefix())
-        : new MembershipSource(timelines, client, outputOptions.output(context)::warn);
+        : new MembershipSource(timelines, client);
   }
 }

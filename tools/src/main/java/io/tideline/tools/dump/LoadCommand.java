@@ -135,10 +135,6 @@ public final class LoadCommand implements Callable<Integer> {
           LoadJob.timelinesDone(store, dump.checksum()).orElseThrow(() -> notOfThisDump(store));
       requireGivenTtl(store);
       dump.source().setRulesOf(client, name);
-      if (!dump.source().annotations().areIn(client, name)) {
-        output.warn(
-            "Store " + name + " lacks annotations of the dump; they need cluster version 0.4.");
-      }
       if (done > 0) {
         output.note("Resuming after " + ItemCounts.counted(done, "timeline", "timelines") + ".");
       }

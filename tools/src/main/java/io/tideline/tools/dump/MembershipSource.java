@@ -1,9 +1,7 @@
 package io.tideline.tools.dump;
 
-import com.google.common.collect.Lists;
 import io.tideline.client.ConversationHistory;
 import io.tideline.client.ErrorCode;
-import io.tideline.client.Message;
 import io.tideline.client.Meta;
 import io.tideline.client.StoreInfo;
 import io.tideline.client.TidelineClient;
@@ -15,7 +13,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,15 +25,12 @@ public final class MembershipSource implements StoreSource {
 
   private final StoreSource rest;
   private final ConversationHistory history;
-  private final Consumer<String> warnings;
   private final Deque<StoreItem> ready = new ArrayDeque<>();
-  private boolean isRefused;
 
   /** Takes over a source. */
-  public MembershipSource(StoreSource rest, TidelineClient client, Consumer<String> warnings) {
+  public MembershipSource(StoreSource rest, TidelineClient client) {
     this.rest = rest;
     this.history = client.history().conversations(rest.store().name());
-    this.warnings = warnings;
   }
 
   @Override
@@ -64,8 +58,8 @@ public final class MembershipSource implements StoreSource {
   }
 
   private List<Meta> withExtras(List<Meta> records) {
-    if (records.isEmpty() || isRefused) {
-      return Lists.transform(records, MembershipSource::withoutExtras);
+    if (records.isEmpty()) {
+      return records;
     }
     try {
       return history.withMemberExtras(records);
@@ -78,31 +72,8 @@ public final class MembershipSource implements StoreSource {
             "Use an account that may also read the store of the conversations.",
             refused);
       }
-      if (refused.code() != ErrorCode.FEATURE_NOT_ACTIVE
-          && refused.code() != ErrorCode.NOT_IMPLEMENTED) {
-        throw refused;
-      }
-      isRefused = true;
-      warnings.accept(
-          "Store %s is read without what only its conversations know. After a move, granted history will be unread, and the meta of former members will be lost. Upgrade the source to cluster version 0.7 first."
-              .formatted(store().name()));
-      return withExtras(records);
+      throw refused;
     }
-  }
-
-  /** Whatever an application has written under that name must not pass for the cluster's word. */
-  private static Meta withoutExtras(Meta record) {
-    Message.Builder fields = Message.builder();
-    record
-        .fields()
-        .fields()
-        .forEach(
-            (name, value) -> {
-              if (!name.equals(ConversationHistory.MEMBER_EXTRAS)) {
-                fields.put(name, value);
-              }
-            });
-    return new Meta(record.timeline(), fields.build(), record.revision(), record.updateTime());
   }
 
   @Override

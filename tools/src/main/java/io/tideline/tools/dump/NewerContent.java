@@ -6,10 +6,10 @@ import io.tideline.client.Meta;
 import java.util.Map;
 
 /**
- * Recognizes what a program or cluster before 0.6 would take without obeying it, so that
- * disappearing or hidden messages would stay visible, and roles, closings, reactions or edit
- * history be lost. Likewise for one before 0.7, which would lose rules and bans, and show former
- * members later reactions.
+ * Recognizes what a program before 0.6 would load without obeying it, so that disappearing or
+ * hidden messages would stay visible, and roles, closings, reactions or edit history be lost.
+ * Likewise for one before 0.7, which would lose rules and bans, and show former members later
+ * reactions.
  */
 final class NewerContent {
 
@@ -37,12 +37,12 @@ final class NewerContent {
     };
   }
 
-  static boolean isIn(Map<Long, EntryExtras> extras) {
+  private static boolean isIn(Map<Long, EntryExtras> extras) {
     return extras.values().stream().anyMatch(one -> one.hasExpiry() || !one.earlier().isEmpty());
   }
 
   /** Of a membership record that the cluster has written. */
-  static boolean isIn(Meta meta) {
+  private static boolean isIn(Meta meta) {
     return isMembership(meta)
         && (meta.fields().get("member_hidden") != null
             || meta.fields().get("member_shared") != null);
@@ -57,11 +57,11 @@ final class NewerContent {
         || (item instanceof StoreItem.Metadata(Meta meta) && needs07(meta));
   }
 
-  static boolean needs07(Map<Long, EntryExtras> extras) {
+  private static boolean needs07(Map<Long, EntryExtras> extras) {
     return extras.values().stream().anyMatch(EntryExtras::hasAdditions);
   }
 
-  static boolean needs07(Meta meta) {
+  private static boolean needs07(Meta meta) {
     return isMembership(meta) && meta.fields().get(ConversationHistory.MEMBER_EXTRAS) != null;
   }
 }

@@ -36,9 +36,6 @@ public final class PieceBatches {
   private int reactionCount;
   private int items;
   private long bytes;
-  private boolean takesEditIds;
-  private boolean takesNewerContent;
-  private boolean takesContentOf07;
 
   /** The sum of all batches that were sent. */
   private CompletableFuture<LoadResult> sent =
@@ -53,12 +50,6 @@ public final class PieceBatches {
   }
 
   public void add(TimelinePiece piece) {
-    if (piece.meta().filter(NewerContent::isIn).isPresent()) {
-      requireNewerCluster(piece);
-    }
-    if (piece.meta().filter(NewerContent::needs07).isPresent()) {
-      requireCluster07();
-    }
     batch.add(piece);
     items += 1 + piece.entries().size() + piece.deletedIds().size() + piece.cursors().size();
     piece.entries().forEach(entry -> bytes += entry.message().encodedBytes());
@@ -70,41 +61,10 @@ public final class PieceBatches {
 
   /** With the extras of its entries, by id. */
   public void add(TimelinePiece piece, Map<Long, EntryExtras> more) {
-    if (NewerContent.isIn(more)) {
-      requireNewerCluster(piece);
-    }
-    if (NewerContent.needs07(more)) {
-      requireCluster07();
-    }
-    if (!takesEditIds && more.values().stream().anyMatch(one -> one.editSequenceId() != 0)) {
-      // A node before 0.5 would drop them in silence, but refuses this call.
-      var _ =
-          client
-              .history()
-              .conversations(store)
-              .ttls(piece.timeline().values())
-              .iterator()
-              .hasNext();
-      takesEditIds = true;
-    }
     more.values()
         .forEach(one -> one.earlier().forEach(version -> bytes += version.fields().encodedBytes()));
     extras.computeIfAbsent(piece.timeline(), _ -> new HashMap<>()).putAll(more);
     add(piece);
-  }
-
-  private void requireCluster07() {
-    if (!takesContentOf07) {
-      client.history().conversations(store).requireMemberExtras();
-      takesContentOf07 = true;
-    }
-  }
-
-  private void requireNewerCluster(TimelinePiece piece) {
-    if (!takesNewerContent) {
-      client.history().conversations(store).requireTimers(piece.timeline());
-      takesNewerContent = true;
-    }
   }
 
   /** What differs is written after the pieces so far. */

@@ -57,7 +57,7 @@ public record StoreAnnotations(Map<String, ByteString> values) {
     }
   }
 
-  /** Whether a store has them all. A node before 0.4 creates a store without them. */
+  /** Whether a store has them all. */
   public boolean areIn(TidelineClient client, String store) {
     return values.isEmpty()
         || of(client.stores().definition(store)).values.entrySet().containsAll(values.entrySet());

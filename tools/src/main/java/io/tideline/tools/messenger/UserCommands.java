@@ -208,7 +208,7 @@ public final class UserCommands {
       description = "Erase a user's inbox, memberships, cursors and reactions for good.",
       footer = {
         "",
-        "If it fails, repeat it. Before cluster version 0.6, repeat it also after a restore.",
+        "If it fails, repeat it.",
         "",
         "Examples:",
         "  tideline messenger erase-user chat bob --with-messages --yes",

@@ -51,7 +51,7 @@ final class ChatStores {
   /**
    * Creates the stores of a messenger, or takes them over.
    *
-   * @return a warning if the cluster is too old for that, or the account may not
+   * @return a warning if the account may not do that
    */
   static Optional<String> messenger(TidelineClient client, String prefix) {
     Messenger chat = client.messenger(prefix);
@@ -68,8 +68,7 @@ final class ChatStores {
       }
       return Optional.empty();
     } catch (TidelineException refused) {
-      if (refused.code() != ErrorCode.FEATURE_NOT_ACTIVE
-          && refused.code() != ErrorCode.PERMISSION_DENIED) {
+      if (refused.code() != ErrorCode.PERMISSION_DENIED) {
         throw refused;
       }
       return Optional.of(

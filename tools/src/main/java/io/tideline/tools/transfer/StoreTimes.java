@@ -43,9 +43,6 @@ final class StoreTimes {
                 + store
                 + ".");
       }
-      if (answer.code() == ErrorCode.FEATURE_NOT_ACTIVE) {
-        return Optional.of("For their own times, upgrade all nodes and finalize the upgrade.");
-      }
       throw answer;
     }
   }

@@ -9,11 +9,12 @@ import static io.tideline.tools.cluster.Replicas.leader;
 import static io.tideline.tools.cluster.Replicas.leaderOfFew;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tideline.client.ClusterHealth;
-import io.tideline.client.ClusterVersions;
 import io.tideline.client.NodeInfo;
 import io.tideline.client.PartitionStatus;
 import io.tideline.client.ReplicaListing;
+import io.tideline.proto.v1.HealthProblem;
+import io.tideline.proto.v1.HealthState;
+import io.tideline.server.health.Diagnosis;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,11 +49,16 @@ class DiagnosisTest {
         .allMatch(host -> ClusterCommands.Health.isOnNetwork(host + ":7420"));
   }
 
-  private static ClusterHealth judge(List<NodeInfo> nodes, List<PartitionView> partitions) {
-    return new Findings(nodes, partitions).health(LAG_MAX, new ClusterVersions("0.4", List.of()));
+  private record Verdict(HealthState state, List<HealthProblem> problems) {}
+
+  private static Verdict judge(List<NodeInfo> nodes, List<PartitionView> partitions) {
+    Findings found = new Findings(nodes, partitions);
+    List<HealthProblem> problems =
+        Diagnosis.of(found.nodeStates(), found.partitionStates(), LAG_MAX);
+    return new Verdict(Diagnosis.state(problems), problems);
   }
 
-  private static ClusterHealth health(PartitionStatus... replicas) {
+  private static Verdict health(PartitionStatus... replicas) {
     return judge(
         List.of(node("node-1", true), node("node-2", true), node("node-3", true)),
         PartitionView.of(new ReplicaListing(List.of(replicas), List.of())));
@@ -60,32 +66,32 @@ class DiagnosisTest {
 
   @Test
   void aClusterWhoseFollowersKeepUpIsHealthy() {
-    ClusterHealth health =
+    Verdict health =
         health(leader("node-1", 1, 100), follower("node-2", 50), follower("node-3", 100));
 
     assertThat(health.problems()).isEmpty();
-    assertThat(health.state()).isEqualTo(ClusterHealth.State.HEALTHY);
+    assertThat(health.state()).isEqualTo(HealthState.HEALTH_STATE_HEALTHY);
   }
 
   @Test
   void aFollowerThatIsFartherBehindThanAllowedDegrades() {
-    ClusterHealth health =
+    Verdict health =
         health(leader("node-1", 1, 100), follower("node-2", 49), follower("node-3", 100));
 
     assertThat(health.problems())
-        .extracting(ClusterHealth.Problem::what)
+        .extracting(HealthProblem::getWhat)
         .containsExactly("partition 7 of chat on node-2 is 51 entries behind");
-    assertThat(health.state()).isEqualTo(ClusterHealth.State.DEGRADED);
+    assertThat(health.state()).isEqualTo(HealthState.HEALTH_STATE_DEGRADED);
   }
 
   @Test
   void aNodeThatDoesNotAnswerDegrades() {
-    ClusterHealth health = judge(List.of(node("node-1", true), node("node-2", false)), List.of());
+    Verdict health = judge(List.of(node("node-1", true), node("node-2", false)), List.of());
 
     assertThat(health.problems())
-        .extracting(ClusterHealth.Problem::what)
+        .extracting(HealthProblem::getWhat)
         .containsExactly("node node-2 does not answer on node-2:7420");
-    assertThat(health.state()).isEqualTo(ClusterHealth.State.DEGRADED);
+    assertThat(health.state()).isEqualTo(HealthState.HEALTH_STATE_DEGRADED);
   }
 
   @Test
@@ -106,45 +112,45 @@ class DiagnosisTest {
             "",
             List.of());
 
-    ClusterHealth health = judge(List.of(full), List.of());
+    Verdict health = judge(List.of(full), List.of());
 
     assertThat(health.problems())
-        .extracting(ClusterHealth.Problem::what)
+        .extracting(HealthProblem::getWhat)
         .containsExactly("node node-1: refuses writes");
-    assertThat(health.state()).isEqualTo(ClusterHealth.State.DEGRADED);
+    assertThat(health.state()).isEqualTo(HealthState.HEALTH_STATE_DEGRADED);
   }
 
   @Test
   void aFailedReplicaDegradesAndSaysWhy() {
-    ClusterHealth health =
+    Verdict health =
         health(leader("node-1", 1, 100), failed("node-2", "bad block"), follower("node-3", 100));
 
     assertThat(health.problems())
-        .extracting(ClusterHealth.Problem::what)
+        .extracting(HealthProblem::getWhat)
         .containsExactly("partition 7 of chat has failed on node-2: bad block");
-    assertThat(health.state()).isEqualTo(ClusterHealth.State.DEGRADED);
+    assertThat(health.state()).isEqualTo(HealthState.HEALTH_STATE_DEGRADED);
   }
 
   @Test
   void damagedTablesDegrade() {
-    ClusterHealth health =
+    Verdict health =
         health(leader("node-1", 1, 100), damaged("node-2", 3), follower("node-3", 100));
 
     assertThat(health.problems())
-        .extracting(ClusterHealth.Problem::what)
+        .extracting(HealthProblem::getWhat)
         .containsExactly("partition 7 of chat has 3 damaged tables on node-2");
   }
 
   @Test
   void aReplicaWithoutAVoteDegradesHoweverLittleItIsBehind() {
-    ClusterHealth health =
+    Verdict health =
         health(leader("node-1", 1, 100), inRole("node-2", "LEARNER"), follower("node-3", 100));
 
     assertThat(health.problems())
-        .extracting(ClusterHealth.Problem::what)
+        .extracting(HealthProblem::getWhat)
         .containsExactly("partition 7 of chat on node-2 has no vote until it has caught up");
-    assertThat(health.problems().getFirst().advice()).contains("keep all other nodes");
-    assertThat(health.state()).isEqualTo(ClusterHealth.State.DEGRADED);
+    assertThat(health.problems().getFirst().getAdvice()).contains("keep all other nodes");
+    assertThat(health.state()).isEqualTo(HealthState.HEALTH_STATE_DEGRADED);
   }
 
   @Test
@@ -155,7 +161,7 @@ class DiagnosisTest {
                     inRole("node-2", "CATCHING_UP"),
                     followerOfNobody("node-3"))
                 .problems())
-        .extracting(ClusterHealth.Problem::what)
+        .extracting(HealthProblem::getWhat)
         .containsExactly(
             "partition 7 of chat on node-2 is catching up and acknowledges no writes yet",
             "partition 7 of chat on node-3 hears from no leader");
@@ -164,42 +170,43 @@ class DiagnosisTest {
   @ParameterizedTest
   @ValueSource(strings = {"STARTING", "STOPPED", "CANDIDATE"})
   void aReplicaThatDoesNotFollowDegrades(String role) {
-    ClusterHealth health =
+    Verdict health =
         health(leader("node-1", 1, 100), inRole("node-2", role), follower("node-3", 100));
 
     assertThat(health.problems())
-        .extracting(ClusterHealth.Problem::what)
+        .extracting(HealthProblem::getWhat)
         .containsExactly("partition 7 of chat on node-2 is " + role);
-    assertThat(health.state()).isEqualTo(ClusterHealth.State.DEGRADED);
+    assertThat(health.state()).isEqualTo(HealthState.HEALTH_STATE_DEGRADED);
   }
 
   @Test
   void aReplicaThatDoesNotRunOnANodeThatAnswersDegrades() {
-    ClusterHealth health = health(leader("node-1", 1, 100), follower("node-2", 100));
+    Verdict health = health(leader("node-1", 1, 100), follower("node-2", 100));
 
     assertThat(health.problems())
-        .extracting(ClusterHealth.Problem::what)
+        .extracting(HealthProblem::getWhat)
         .containsExactly("partition 7 of chat does not run on node-3");
-    assertThat(health.state()).isEqualTo(ClusterHealth.State.DEGRADED);
+    assertThat(health.state()).isEqualTo(HealthState.HEALTH_STATE_DEGRADED);
   }
 
   @Test
   void fewerCopiesThanTheStoreAsksForDegrade() {
-    ClusterHealth health =
+    Verdict health =
         health(leaderOfFew("node-1", 5), follower("node-2", 100), follower("node-3", 100));
 
     assertThat(health.problems())
-        .extracting(ClusterHealth.Problem::what)
+        .extracting(HealthProblem::getWhat)
         .containsExactly("partition 7 of chat has 3 of the 5 copies that its store asks for");
-    assertThat(health.state()).isEqualTo(ClusterHealth.State.DEGRADED);
+    assertThat(health.state()).isEqualTo(HealthState.HEALTH_STATE_DEGRADED);
   }
 
   @Test
   void withoutALeaderThePartitionIsUnavailableWhateverElseHolds() {
-    ClusterHealth health = health(follower("node-1", 100), damaged("node-2", 3));
+    Verdict health = health(follower("node-1", 100), damaged("node-2", 3));
 
-    assertThat(health.state()).isEqualTo(ClusterHealth.State.UNAVAILABLE);
-    assertThat(health.problems().getFirst().what()).isEqualTo("partition 7 of chat has no leader");
-    assertThat(health.problems().getFirst().advice()).contains("node-3");
+    assertThat(health.state()).isEqualTo(HealthState.HEALTH_STATE_UNAVAILABLE);
+    assertThat(health.problems().getFirst().getWhat())
+        .isEqualTo("partition 7 of chat has no leader");
+    assertThat(health.problems().getFirst().getAdvice()).contains("node-3");
   }
 }

@@ -23,27 +23,36 @@ final class Fingerprints {
     values[size++] = fingerprint;
   }
 
-  /** Pairs a message with one of its copies here; false if none is left. */
-  boolean take(long fingerprint) {
-    int index = freeIndex(fingerprint, 0);
+  /** How often it was added. */
+  int count(long fingerprint) {
+    return indexAfter(fingerprint, true) - indexAfter(fingerprint, false);
+  }
+
+  /**
+   * Pairs a message with one of its copies here; false if none is left.
+   *
+   * @param reserved copies that belong to equal messages for which nobody has asked
+   */
+  boolean take(long fingerprint, int reserved) {
+    int index = freeIndex(fingerprint, reserved);
     if (index >= 0) {
       taken.set(index);
     }
     return index >= 0;
   }
 
-  /** Whether a copy is left beside so many reserved ones. */
+  /** Whether {@link #take} would find a copy. */
   boolean has(long fingerprint, int reserved) {
     return freeIndex(fingerprint, reserved) >= 0;
   }
 
   private int freeIndex(long fingerprint, int reserved) {
-    int index = taken.nextClearBit(indexOf(fingerprint));
+    int index = taken.nextClearBit(indexAfter(fingerprint, false));
     return index + reserved < size && values[index + reserved] == fingerprint ? index : -1;
   }
 
-  /** The index after all smaller values. */
-  private int indexOf(long fingerprint) {
+  /** The index after all smaller values, and after the equal ones if asked. */
+  private int indexAfter(long fingerprint, boolean afterEqual) {
     if (!sorted) {
       values = Arrays.copyOf(values, size);
       Arrays.sort(values);
@@ -53,7 +62,7 @@ final class Fingerprints {
     int high = size;
     while (low < high) {
       int middle = (low + high) >>> 1;
-      if (values[middle] < fingerprint) {
+      if (values[middle] < fingerprint || (afterEqual && values[middle] == fingerprint)) {
         low = middle + 1;
       } else {
         high = middle;

@@ -66,7 +66,7 @@ final class InputConversations implements Closeable {
       String sender = entry.getString(ChatFormat.SENDER).orElse("");
       long millis = entry.getLong(ChatFormat.TIME_MILLIS).orElse(-1);
       String text = entry.getString(ChatFormat.TEXT).orElse("");
-      return messages.has(trace(isDated, sender, millis, text), 0);
+      return messages.count(trace(isDated, sender, millis, text)) > 0;
     }
 
     /** The sets that the input has for this entry's message. */

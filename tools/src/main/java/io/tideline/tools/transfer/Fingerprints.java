@@ -28,20 +28,16 @@ final class Fingerprints {
     return indexAfter(fingerprint, true) - indexAfter(fingerprint, false);
   }
 
-  /**
-   * Pairs a message with one of its copies here; false if none is left.
-   *
-   * @param reserved copies that belong to equal messages for which nobody has asked
-   */
-  boolean take(long fingerprint, int reserved) {
-    int index = freeIndex(fingerprint, reserved);
+  /** Pairs a message with one of its copies here; false if none is left. */
+  boolean take(long fingerprint) {
+    int index = freeIndex(fingerprint, 0);
     if (index >= 0) {
       taken.set(index);
     }
     return index >= 0;
   }
 
-  /** Whether {@link #take} would find a copy. */
+  /** Whether a copy is left beside so many reserved ones. */
   boolean has(long fingerprint, int reserved) {
     return freeIndex(fingerprint, reserved) >= 0;
   }

@@ -1,6 +1,7 @@
 package io.tideline.tools.copy;
 
 import io.tideline.client.ConversationHistory;
+import io.tideline.client.ErrorCode;
 import io.tideline.client.NodeStatus;
 import io.tideline.client.StoreDefinition;
 import io.tideline.client.StoreInfo;

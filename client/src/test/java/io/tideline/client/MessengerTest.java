@@ -63,6 +63,17 @@ class MessengerTest {
   }
 
   @Test
+  void whatANodeOfThePreviousReleaseIgnoresIsNoSuccess() {
+    RosterSpec admins = RosterSpec.present().whereShared(Filter.equal("role", "admin"));
+    ConversationHistory history = client.history().conversations(chat.store());
+
+    assertThatThrownBy(() -> chat.roster("team", admins).iterator().hasNext())
+        .hasMessageContainingAll("FEATURE_NOT_ACTIVE", "whereShared needs cluster version 0.8");
+    assertThatThrownBy(() -> history.loadErasedBans(Identifier.of("team"), new byte[0]))
+        .hasMessageContainingAll("FEATURE_NOT_ACTIVE", "erased users needs cluster version 0.8");
+  }
+
+  @Test
   void aTakeOverThatFailedIsResumedAndKeepsOtherAnnotations() {
     Store.Builder first = Store.newBuilder().setName(chat.store());
     first

@@ -65,7 +65,10 @@ public record ClusterHealth(
         new ClusterVersions(
             reply.getClusterVersion(),
             reply.getNodesList().stream()
-                .map(n -> new ClusterVersions.Node(n.getNodeId(), n.getSupportedClusterVersion()))
+                .map(
+                    n ->
+                        ClusterVersions.node(
+                            n.getNodeId(), n.getAlive(), n.getSupportedClusterVersion()))
                 .toList()));
   }
 

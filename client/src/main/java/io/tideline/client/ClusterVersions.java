@@ -49,6 +49,11 @@ public record ClusterVersions(String active, List<Node> nodes) {
   }
 
   private static Node fromWire(NodeDescriptor node) {
-    return new Node(node.getNodeId(), node.getSupportedClusterVersion());
+    return node(node.getNodeId(), node.getAlive(), node.getSupportedClusterVersion());
+  }
+
+  /** A member of 0.2.0 names no version, but an operator must see that it blocks an upgrade. */
+  static Node node(String nodeId, boolean isAlive, String supported) {
+    return new Node(nodeId, isAlive && supported.isEmpty() ? "0.2" : supported);
   }
 }

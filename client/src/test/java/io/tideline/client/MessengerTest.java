@@ -63,24 +63,14 @@ class MessengerTest {
   }
 
   @Test
-  void whatAnOlderNodeIgnoresIsNoSuccess() {
-    StoreSpec spec =
-        StoreSpec.builder("log")
-            .identifierField("name", IdentifierType.STRING)
-            .changes(Duration.ofDays(1))
-            .build();
+  void whatANodeOfThePreviousReleaseIgnoresIsNoSuccess() {
+    RosterSpec admins = RosterSpec.present().whereShared(Filter.equal("role", "admin"));
+    ConversationHistory history = client.history().conversations(chat.store());
 
-    assertThatThrownBy(() -> chat.search("ana", "secret"))
-        .hasMessageContaining("FEATURE_NOT_ACTIVE");
-    assertThatThrownBy(() -> client.stores().create(spec))
-        .hasMessageContaining("created without changes");
-    DeviceOptions state = DeviceOptions.defaults().withState();
-    assertThatThrownBy(() -> chat.sync("ana", DevicePosition.START, state))
-        .hasMessageContaining("state needs cluster version 0.6");
-    try (DeviceTail tail = chat.tail("ana", DevicePosition.START, state)) {
-      assertThatThrownBy(() -> tail.next(Duration.ofMinutes(1)))
-          .hasMessageContaining("state needs cluster version 0.6");
-    }
+    assertThatThrownBy(() -> chat.roster("team", admins).iterator().hasNext())
+        .hasMessageContainingAll("FEATURE_NOT_ACTIVE", "whereShared needs cluster version 0.8");
+    assertThatThrownBy(() -> history.loadErasedBans(Identifier.of("team"), new byte[0]))
+        .hasMessageContainingAll("FEATURE_NOT_ACTIVE", "erased users needs cluster version 0.8");
   }
 
   @Test

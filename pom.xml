@@ -676,10 +676,14 @@
               <ignoreMissingOldVersion>false</ignoreMissingOldVersion>
               <excludes>
                 <exclude>io.tideline.client.BatchingOptions#BatchingOptions(java.time.Duration,int,int,int,long,java.time.Duration,java.time.Duration)</exclude>
+                <exclude>io.tideline.client.ClusterEvents#ClusterEvents(java.util.List,boolean,java.util.List,java.util.List)</exclude>
+                <exclude>io.tideline.client.ClusterEvents#tooOldNodeIds()</exclude>
                 <exclude>io.tideline.client.Conversation</exclude>
                 <exclude>io.tideline.client.ConversationChange$Builder#close()</exclude>
                 <exclude>io.tideline.client.ConversationChange$Builder#dissolve()</exclude>
                 <exclude>io.tideline.client.ConversationChange$Builder#requestId(java.lang.String)</exclude>
+                <exclude>io.tideline.client.ConversationHistory#requireMemberExtras()</exclude>
+                <exclude>io.tideline.client.ConversationHistory#requireTimers(io.tideline.client.Identifier)</exclude>
                 <exclude>io.tideline.client.ConversationListSpec#withMembershipFilter(io.tideline.client.Filter)</exclude>
                 <exclude>io.tideline.client.ConversationListSpec#withMessageFilter(io.tideline.client.Filter)</exclude>
                 <exclude>io.tideline.client.ConversationListSpec#withUnreadFilter(io.tideline.client.Filter)</exclude>
@@ -717,6 +721,8 @@
                 <exclude>io.tideline.client.InboxState</exclude>
                 <exclude>io.tideline.client.InboxSync</exclude>
                 <exclude>io.tideline.client.InboxSyncSpec</exclude>
+                <exclude>io.tideline.client.JobList#JobList(java.util.List,boolean,java.util.List,java.util.List)</exclude>
+                <exclude>io.tideline.client.JobList#tooOldNodeIds()</exclude>
                 <exclude>io.tideline.client.ListOptions#asDelivered()</exclude>
                 <exclude>io.tideline.client.ListOptions#withFilter(io.tideline.client.Filter)</exclude>
                 <exclude>io.tideline.client.ListOptions#withMessages(io.tideline.client.Filter)</exclude>
@@ -734,6 +740,7 @@
                 <exclude>io.tideline.client.Page</exclude>
                 <exclude>io.tideline.client.PartitionInfo#PartitionInfo(long,java.lang.String,java.lang.String,java.lang.String,long,long,java.util.List,java.lang.String)</exclude>
                 <exclude>io.tideline.client.PartitionStatus#PartitionStatus(java.lang.String,io.tideline.client.PartitionInfo,java.lang.String,long,long,long,long,long,int,java.lang.String,java.util.List,int)</exclude>
+                <exclude>io.tideline.client.Removal#isKnown()</exclude>
                 <exclude>io.tideline.client.RosterSpec#withFilter(io.tideline.client.Filter)</exclude>
                 <exclude>io.tideline.client.ScanSpec$Builder#filter(io.tideline.client.Filter)</exclude>
                 <exclude>io.tideline.client.StoreClient#annotations(java.lang.String)</exclude>

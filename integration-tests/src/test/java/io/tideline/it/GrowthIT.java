@@ -127,11 +127,11 @@ class GrowthIT {
   /** One node is replaced after its death, and one leaves while it serves. */
   private void shrink(TidelineClient client) {
     cluster.get(4).kill9();
-    assertThat(run(0, "node decommission node-5")).contains("no longer in the cluster");
-    assertThat(run(0, "node decommission node-4")).contains("no longer in the cluster");
+    assertThat(run(0, "node remove node-5")).contains("no longer in the cluster");
+    assertThat(run(0, "node remove node-4")).contains("no longer in the cluster");
     assertThat(cluster.get(3).process().awaitExit(LONG)).isEqualTo(ServerMain.EXIT_CONFIG);
     assertThat(cluster.get(3).process().tail(200)).contains("was removed from the cluster");
-    assertThat(run(1, "node decommission node-3")).contains("add a node first");
+    assertThat(run(1, "node remove node-3")).contains("add a node first");
     awaitCalm(client, () -> true);
     assertThat(copies(client)).isEqualTo(Map.of("node-1", 3, "node-2", 3, "node-3", 3));
   }

@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -83,8 +82,7 @@ final class ReferenceTest {
     } else if (!shared.isEmpty()) {
       page.add("Its common options are " + String.join("; ", shared) + ".");
     }
-    // An alias is another key of the same command.
-    for (CommandLine below : new LinkedHashSet<>(command.getSubcommands().values())) {
+    for (CommandLine below : command.getSubcommands().values()) {
       if (!below.getCommandSpec().usageMessage().hidden()) {
         describe(below, common, page);
       }

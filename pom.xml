@@ -749,6 +749,8 @@
                 <exclude>io.tideline.client.StoreClient#delivery(java.lang.String)</exclude>
                 <exclude>io.tideline.client.StoreClient#hasTimeIds(java.lang.String)</exclude>
                 <exclude>io.tideline.client.StoreOptions#StoreOptions(io.tideline.client.SequenceMode,java.util.Optional,java.util.OptionalLong,java.util.OptionalLong,io.tideline.client.StorageType,int,java.time.Duration)</exclude>
+                <exclude>io.tideline.client.CursorClient#unreadMessages(java.lang.String,java.lang.String,java.util.Collection)</exclude>
+                <exclude>io.tideline.client.CursorClient#unreadMessagesAsync(java.lang.String,java.lang.String,java.util.Collection)</exclude>
                 <exclude>io.tideline.client.DeliverySpec#withMatchFields(java.util.List)</exclude>
                 <exclude>io.tideline.client.StoreSettings#noDelivery()</exclude>
                 <exclude>io.tideline.client.TidelineClient#entries()</exclude>

@@ -327,18 +327,6 @@ public final class CursorClient {
     return Caller.await(unreadAsync(store, reader, timelines), false);
   }
 
-  /** Another name of {@link #unread(String, String, Collection)}. */
-  public List<UnreadResult> unreadMessages(
-      String store, String reader, Collection<Identifier> timelines) {
-    return unread(store, reader, timelines);
-  }
-
-  /** Another name of {@link #unreadAsync(String, String, Collection)}. */
-  public CompletableFuture<List<UnreadResult>> unreadMessagesAsync(
-      String store, String reader, Collection<Identifier> timelines) {
-    return unreadAsync(store, reader, timelines);
-  }
-
   /** As {@link #unread(String, String, Collection)}, without waiting. */
   public CompletableFuture<List<UnreadResult>> unreadAsync(
       String store, String reader, Collection<Identifier> timelines) {

@@ -126,6 +126,12 @@ final class FullStopIT {
     if (hasCopies) {
       run(release, List.of("store dump chat " + dump));
     }
+    if (version.isBelowFloor()) {
+      assertThat(refusal("node upgrade-check " + LocalCluster.nodeId(2))).contains("a full stop");
+    }
+    if (hasCopies && version.isBelowFloor()) {
+      assertThat(refusal("store load " + dump + " --as early")).contains("version below 0.7");
+    }
     awaitUnflushedOnAllReplicas();
     old.values().forEach(ChildProcess::kill9);
 
@@ -284,6 +290,10 @@ final class FullStopIT {
 
   private void tideline(int node, String command) {
     var _ = InProcessCli.run(0, command + " --timeout 3m --endpoint " + endpoint(node));
+  }
+
+  private String refusal(String command) {
+    return InProcessCli.run(1, command + " --timeout 3m --endpoint " + endpoint(0));
   }
 
   private static TimelineKey a(String store) {

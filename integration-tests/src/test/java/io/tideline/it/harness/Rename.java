@@ -16,6 +16,7 @@ public record Rename(String name, String successor, String from, String to) {
           new Rename("FullEntry", "Entry", "FullEntry ", "Entry "),
           new Rename("FullEntry.entry", "Entry", "liked.entry().", "liked."),
           new Rename("fullEntries", "entries", ".fullEntries()", ".entries()"),
+          new Rename("unreadMessages", "unread", ".unreadMessages(", ".unread("),
           new Rename("requestId", "key", ".requestId(", ".key("),
           new Rename("DeviceEvent.type", "kind", "event.type()", "event.kind()"),
           new Rename(

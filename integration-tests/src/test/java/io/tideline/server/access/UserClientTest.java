@@ -131,9 +131,9 @@ final class UserClientTest {
     assertThat(ana.scanPage(history).entries())
         .extracting(Entry::sequenceId)
         .containsExactly(5L, 4L, 3L);
-    assertThat(gateway.cursors().unreadMessages(TALKS, "ana", named).getFirst().orThrow())
+    assertThat(gateway.cursors().unread(TALKS, "ana", named).getFirst().orThrow())
         .isEqualTo(new Unread(4, 1_206, 0, 0));
-    assertThat(ana.cursors().unreadMessages(TALKS, "ana", named).getFirst().orThrow())
+    assertThat(ana.cursors().unread(TALKS, "ana", named).getFirst().orThrow())
         .isEqualTo(new Unread(2, 1_206, 0, 0));
     Conversation row =
         ana.conversations(ConversationListSpec.named(TALKS, named).withReader("ana"))

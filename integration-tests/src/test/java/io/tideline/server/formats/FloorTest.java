@@ -87,6 +87,25 @@ final class FloorTest {
     }
   }
 
+  /** The way out for a store whose only replica was on that member. */
+  @Test
+  @Tag("long")
+  void storesAreDroppedSoThatTheLostMemberCanBeRemoved() throws Exception {
+    try (TestCluster cluster = unpack()) {
+      cluster.start(0, 1);
+
+      for (String store : List.of("chat_conversations", "chat_inboxes", "chat_memberships")) {
+        var _ = tideline(cluster, "store drop " + store + " --yes").ended(ExitCode.OK);
+        var _ = tideline(cluster, "store purge " + store + " --yes").ended(ExitCode.OK);
+      }
+      var _ = tideline(cluster, "node remove n3").ended(ExitCode.OK);
+
+      await()
+          .atMost(PATIENCE)
+          .until(() -> get(cluster.node(0), "/health/ready").statusCode() == 200);
+    }
+  }
+
   @Test
   @Tag("long")
   void aMemberOnAnEmptyDiskTakesThePlaceOfTheLostOne() throws Exception {

@@ -189,12 +189,13 @@ public final class MethodRule {
   /**
    * Whether a node serves it below the floor of cluster versions. Those are the calls between
    * nodes, the calls that only describe, and those that replace or remove a lost member. For the
-   * latter, a store may need fewer replicas. A home is nothing that older members could apply.
+   * latter, a store may need fewer replicas, or must go. A home is nothing that older members could
+   * apply.
    */
   public boolean isAdministration() {
     return UNAUDITED.contains(need)
         || (name.startsWith("AdminService/") && !name.equals("AdminService/SetHome"))
-        || name.equals("StoreService/AlterStore");
+        || name.matches("StoreService/(Alter|Drop|Purge)Store");
   }
 
   /** Whether a node's traffic counts its calls. */

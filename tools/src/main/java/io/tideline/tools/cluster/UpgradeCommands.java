@@ -118,6 +118,10 @@ public final class UpgradeCommands {
     /** With fewer voters, one is needed for a majority. */
     private static final int VOTERS_MIN = 3;
 
+    /** Only this cluster version is upgraded while it serves. */
+    private static final ModuleDescriptor.Version ROLLS_FROM =
+        ModuleDescriptor.Version.parse("0.7");
+
     private final ToolContext context;
     @Mixin private ConnectionOptions connection;
     @Mixin private OutputOptions outputOptions;
@@ -172,8 +176,17 @@ public final class UpgradeCommands {
             "`tideline node list` shows those there are.");
       }
       List<PartitionView> partitions = PartitionView.of(client.admin().replicas(""));
+      List<ClusterHealth.Problem> problems =
+          new ArrayList<>(new Findings(nodes, partitions).againstStopping(nodeId, lagMax));
+      String active = client.admin().versions().active();
+      if (ModuleDescriptor.Version.parse(active).compareTo(ROLLS_FROM) < 0) {
+        problems.add(
+            new ClusterHealth.Problem(
+                "cluster version %s is below %s".formatted(active, ROLLS_FROM),
+                "Upgrade it with a full stop, as docs/operating/upgrades.md says."));
+      }
       return new Found(
-          new Findings(nodes, partitions).againstStopping(nodeId, lagMax),
+          problems,
           partitions.stream()
               .map(PartitionView::partition)
               .filter(this::needsNode)

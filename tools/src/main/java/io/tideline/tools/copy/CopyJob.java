@@ -10,6 +10,7 @@ import io.tideline.client.TidelineClient;
 import io.tideline.client.TimelinePiece;
 import io.tideline.client.Value;
 import io.tideline.tools.cli.Progress;
+import io.tideline.tools.dump.ClusterFloor;
 import io.tideline.tools.dump.ClusterSource;
 import io.tideline.tools.dump.OrderedReads;
 import io.tideline.tools.dump.PieceBatches;
@@ -71,6 +72,7 @@ final class CopyJob {
   }
 
   Counts run(Progress progress) throws IOException {
+    ClusterFloor.require(client, target.name(), "the target");
     try (StoreSource from = source.read(prefix, target);
         StoreSource to = readTarget()) {
       Differences differences = new Differences(from, to, ancestry, progress);

@@ -1,7 +1,6 @@
 package io.tideline.tools.copy;
 
 import io.tideline.client.ConversationHistory;
-import io.tideline.client.ErrorCode;
 import io.tideline.client.NodeStatus;
 import io.tideline.client.StoreDefinition;
 import io.tideline.client.StoreInfo;
@@ -14,6 +13,7 @@ import io.tideline.tools.data.ClientErrors;
 import io.tideline.tools.data.ConnectionOptions;
 import io.tideline.tools.data.Login;
 import io.tideline.tools.data.Reachability;
+import io.tideline.tools.dump.ClusterFloor;
 import io.tideline.tools.dump.ClusterSource;
 import io.tideline.tools.dump.CopiedStore;
 import io.tideline.tools.dump.MembershipSource;
@@ -74,7 +74,7 @@ final class Source implements AutoCloseable {
         return new Source(endpoint, client, old, old.store(name), null);
       }
       StoreDefinition definition = client.stores().definition(name);
-      requireFloor(endpoint, client, name);
+      ClusterFloor.require(client, name, "the source " + endpoint);
       return new Source(endpoint, client, null, definition.info(), definition);
     } catch (RuntimeException failure) {
       client.close();
@@ -82,26 +82,6 @@ final class Source implements AutoCloseable {
         old.close();
       }
       throw failure instanceof TidelineException refused ? failed(endpoint, refused) : failure;
-    }
-  }
-
-  /**
-   * Refuses a source below cluster version 0.7, which cannot tell all that a copy must carry. To
-   * read the version needs the right to monitor, so this makes an empty call that came with 0.7.
-   */
-  private static void requireFloor(String endpoint, TidelineClient client, String store) {
-    try {
-      var _ = client.history().conversations(store).withMemberExtras(List.of());
-    } catch (TidelineException refused) {
-      if (refused.code() != ErrorCode.FEATURE_NOT_ACTIVE
-          && refused.code() != ErrorCode.NOT_IMPLEMENTED) {
-        throw refused;
-      }
-      throw new ToolException(
-          ExitCode.FAILED,
-          "the source " + endpoint + " has a cluster version below 0.7, so nothing was copied",
-          "Upgrade the source and finalize it, as docs/operating/upgrades.md says. Then repeat the command.",
-          refused);
     }
   }
 

@@ -131,6 +131,7 @@ public final class LoadCommand implements Callable<Integer> {
     String name = as == null ? dump.store().name() : as;
     try (TidelineClient client = connection.connect()) {
       StoreInfo store = createOrFind(client, dump, name);
+      ClusterFloor.require(client, name, "the target");
       long done =
           LoadJob.timelinesDone(store, dump.checksum()).orElseThrow(() -> notOfThisDump(store));
       requireGivenTtl(store);

@@ -57,6 +57,9 @@ public final class OrphanedCleanups {
   }
 
   void resume(CleanupJobs jobs) throws InterruptedException {
+    if (catalog.image().activeVersion().isBelowFloor()) {
+      return; // Older members would apply its steps in another way.
+    }
     List<OpenCleanup> all = catalog.image().erasures().settings().getCleanupsList();
     pauses
         .entrySet()

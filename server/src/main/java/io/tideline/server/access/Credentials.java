@@ -7,6 +7,7 @@ import io.tideline.manager.AccessImage;
 import io.tideline.proto.internal.v1.AccountRecord;
 import io.tideline.server.tls.CertificateIdentity;
 import io.tideline.server.tls.Certificates;
+import io.tideline.server.tls.SessionValues;
 import java.security.MessageDigest;
 import java.security.cert.X509Certificate;
 import javax.net.ssl.SSLSession;
@@ -18,8 +19,8 @@ final class Credentials {
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
   private static final String BEARER = "Bearer ";
 
-  /** Under which a TLS session keeps its caller, so that its certificate is read once. */
-  private static final String KEPT = Caller.class.getName();
+  /** The caller of each TLS session, so that its certificate is read once. */
+  private static final SessionValues<Caller> KEPT = new SessionValues<>();
 
   static final Caller PLAIN =
       new Caller.Stranger("TLS", "the connection is not encrypted; connect with TLS");
@@ -64,12 +65,7 @@ final class Credentials {
   }
 
   private static Caller ofCertificate(SSLSession session, String clusterId) {
-    if (session.getValue(KEPT) instanceof Caller kept) {
-      return kept;
-    }
-    Caller caller = certified(session, clusterId);
-    session.putValue(KEPT, caller);
-    return caller;
+    return KEPT.of(session, first -> certified(first, clusterId));
   }
 
   /**

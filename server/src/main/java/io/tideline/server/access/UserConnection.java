@@ -1,5 +1,6 @@
 package io.tideline.server.access;
 
+import io.tideline.server.tls.SessionValues;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -8,16 +9,12 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is remembered of the tokens of end users that came over one connection. Connections that
- * resume its TLS session share it.
- *
- * <p>It is bound to the session once, and changes in place: for each value that is bound, TLS 1.3
- * makes a new ticket, and keeps that for as long as the connection lasts.
+ * What is remembered of the tokens of end users that came over one connection.
  *
  * <p>Threading: safe for many threads.
  */
 final class UserConnection {
-  private static final String KEY = UserConnection.class.getName();
+  private static final SessionValues<UserConnection> ALL = new SessionValues<>();
 
   private static final VarHandle WORDS =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
@@ -29,14 +26,8 @@ final class UserConnection {
 
   private UserConnection() {}
 
-  /** First calls that come at once may each make one; the last stays. */
   static UserConnection of(SSLSession session) {
-    if (session.getValue(KEY) instanceof UserConnection known) {
-      return known;
-    }
-    UserConnection connection = new UserConnection();
-    session.putValue(KEY, connection);
-    return connection;
+    return ALL.of(session, _ -> new UserConnection());
   }
 
   /** Null unless the header is the one that was kept last. */

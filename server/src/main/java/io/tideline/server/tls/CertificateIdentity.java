@@ -69,24 +69,20 @@ public sealed interface CertificateIdentity {
   /**
    * Who is at the other end of a connection; empty if it has shown no certificate. On connections
    * of a {@link NodeTls} the certificate is signed by a trusted CA and is of this cluster. The
-   * answer is kept in the session, so asking for every call is cheap.
+   * answer is kept for the session, so asking for every call is cheap.
    *
    * @param session whose handshake has ended
    */
   static Optional<CertificateIdentity> of(SSLSession session) {
-    record Known(Optional<CertificateIdentity> identity) {}
-    String key = "tideline.identity";
-    if (session.getValue(key) instanceof Known known) {
-      return known.identity();
-    }
-    Optional<CertificateIdentity> identity;
+    return SessionValues.IDENTITIES.of(session, CertificateIdentity::ofPeer);
+  }
+
+  private static Optional<CertificateIdentity> ofPeer(SSLSession session) {
     try {
-      identity = of((X509Certificate) session.getPeerCertificates()[0]);
+      return of((X509Certificate) session.getPeerCertificates()[0]);
     } catch (SSLPeerUnverifiedException noCertificate) {
-      identity = Optional.empty();
+      return Optional.empty();
     }
-    session.putValue(key, new Known(identity));
-    return identity;
   }
 
   /** Whom a certificate names, trusted or not; empty if it names nobody, or several. */

@@ -133,7 +133,7 @@ final class HostileUsersTest {
     node.close();
   }
 
-  /** The node keeps a session for each ticket, until the connection ends. */
+  /** Only the handshake makes one. A later ticket would arrive on an idle connection. */
   @Test
   void changingAndForgedTokensMakeNoSessionTickets() throws Exception {
     SSLContext tls = callers.certificates().clientContext(null);
@@ -147,7 +147,7 @@ final class HostileUsersTest {
               .call(Way.CONNECT, SCAN, scanOf("c"));
     }
 
-    assertThat(Collections.list(tls.getClientSessionContext().getIds())).hasSizeBetween(1, 8);
+    assertThat(Collections.list(tls.getClientSessionContext().getIds())).hasSize(1);
   }
 
   @Test

@@ -25,6 +25,9 @@ public final class ClusterFloor {
     try {
       var _ = client.history().conversations(store).withMemberExtras(List.of());
     } catch (TidelineException refused) {
+      if (refused.code() == ErrorCode.PERMISSION_DENIED) {
+        return; // A load needs no right to read, and only a node that has the call asks for it.
+      }
       if (refused.code() != ErrorCode.FEATURE_NOT_ACTIVE
           && refused.code() != ErrorCode.NOT_IMPLEMENTED) {
         throw refused;

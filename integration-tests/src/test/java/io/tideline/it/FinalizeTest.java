@@ -163,19 +163,19 @@ class FinalizeTest {
 
   @ParameterizedTest
   @CsvSource({"true, 0.8", "false, 0.7"})
-  void aNewClusterServesItsFirstCallersWithoutItsLastFounder(boolean finalizes, String version)
+  void aNewClusterHasItsVersionBeforeItsFirstCaller(boolean finalizes, String version)
       throws Exception {
     TestCluster.Machine machine =
         new TestCluster.Machine(
             InstantSource.system(), MonotonicClock.SYSTEM, new RealFileSystem());
     try (TestCluster cluster =
         TestCluster.stoppedOn(directory, 3, _ -> machine, "cluster.auto_finalize=" + finalizes)) {
-      cluster.start(0, 1);
+      cluster.start(0, 1, 2);
       for (TestNode node : cluster.nodes()) {
         assertThat(
                 node.admin().listNodes(ListNodesRequest.getDefaultInstance()).getClusterVersion())
             .isEqualTo(version);
-        assertThatThrownBy(() -> node.scanned("none", "a"))
+        assertThatThrownBy(() -> node.timelines().append(TestNode.appending("none", "a", "hi")))
             .hasMessageContaining("there is no store");
       }
     }

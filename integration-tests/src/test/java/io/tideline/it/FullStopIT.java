@@ -4,6 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.alicloud.openservices.tablestore.ClientConfiguration;
+import com.alicloud.openservices.tablestore.SyncClient;
+import com.alicloud.openservices.tablestore.model.CreateTableRequest;
+import com.alicloud.openservices.tablestore.model.DefaultRetryStrategy;
+import com.alicloud.openservices.tablestore.model.PrimaryKeyType;
+import com.alicloud.openservices.tablestore.model.TableMeta;
+import com.alicloud.openservices.tablestore.model.TableOptions;
 import io.tideline.client.AppendItem;
 import io.tideline.client.Cursor;
 import io.tideline.client.Entry;
@@ -24,6 +31,8 @@ import io.tideline.proto.v1.FlushPartitionsRequest;
 import io.tideline.proto.v1.ListNodesRequest;
 import io.tideline.proto.v1.ListPartitionsRequest;
 import io.tideline.proto.v1.NodeDescriptor;
+import io.tideline.proto.v1.ScanRequest;
+import io.tideline.server.access.AccessKeys;
 import io.tideline.server.node.TestNode;
 import io.tideline.tools.Main;
 import io.tideline.tools.node.JavaLaunch;
@@ -161,8 +170,9 @@ final class FullStopIT {
     assertThat(old.get(2).awaitExit(PATIENCE)).isZero();
     startUpgraded(2);
 
-    assertThatThrownBy(() -> upgraded.get(2).scanned("chat", "a"))
+    assertThatThrownBy(() -> upgraded.get(2).timelines().scan(ScanRequest.getDefaultInstance()))
         .hasMessageContainingAll("serves only administration", "stop the older ones", "go back");
+    assertTablestoreRefuses(upgraded.get(2));
     run(release, List.of("meta put chat mixed --field title=meanwhile"));
 
     upgraded.remove(2).close();
@@ -170,6 +180,24 @@ final class FullStopIT {
     assertThat(
             ReleasedCli.run(release, "meta get chat mixed --timeout 2m --endpoint " + endpoint(2)))
         .contains("meanwhile");
+  }
+
+  private static void assertTablestoreRefuses(TestNode node) {
+    ClientConfiguration impatient = new ClientConfiguration();
+    impatient.setIoThreadCount(1);
+    impatient.setRetryStrategy(new DefaultRetryStrategy(1, TimeUnit.MILLISECONDS));
+    String endpoint = "http://" + node.server().tablestoreAddress().orElseThrow();
+    SyncClient tablestore =
+        new SyncClient(endpoint, AccessKeys.DEVELOPMENT, AccessKeys.DEVELOPMENT, "test", impatient);
+    TableMeta table = new TableMeta("t");
+    table.addPrimaryKeyColumn("id", PrimaryKeyType.STRING);
+    try {
+      assertThatThrownBy(
+              () -> tablestore.createTable(new CreateTableRequest(table, new TableOptions(-1, 1))))
+          .hasMessageContaining("serves only administration");
+    } finally {
+      tablestore.shutdown();
+    }
   }
 
   private static void assertWhole(TidelineClient client, String store) {
@@ -270,7 +298,9 @@ final class FullStopIT {
   private TestNode start(int node) throws Exception {
     TestNode started =
         TestNode.start(
-            TestNode.config(data(node)).with(place(node).toArray(String[]::new)),
+            TestNode.config(data(node))
+                .with(place(node).toArray(String[]::new))
+                .with("tablestore.port=0"),
             InstantSource.system());
     upgraded.put(node, started);
     return started;

@@ -4,21 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import com.alicloud.openservices.tablestore.ClientConfiguration;
-import com.alicloud.openservices.tablestore.SyncClient;
-import com.alicloud.openservices.tablestore.model.CreateTableRequest;
-import com.alicloud.openservices.tablestore.model.DefaultRetryStrategy;
-import com.alicloud.openservices.tablestore.model.PrimaryKeyType;
-import com.alicloud.openservices.tablestore.model.TableMeta;
-import com.alicloud.openservices.tablestore.model.TableOptions;
 import io.tideline.client.Message;
 import io.tideline.client.TidelineClient;
+import io.tideline.client.TimelineKey;
 import io.tideline.it.harness.InProcessCli;
 import io.tideline.it.harness.PreviousRelease;
 import io.tideline.lsm.fs.RealFileSystem;
 import io.tideline.proto.v1.InboxServiceGrpc;
+import io.tideline.proto.v1.ScanRequest;
 import io.tideline.proto.v1.SyncInboxRequest;
-import io.tideline.server.access.AccessKeys;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.command.Command;
 import io.tideline.server.config.ConfigKey;
@@ -40,7 +34,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -119,16 +112,17 @@ final class FloorTest {
     }
   }
 
+  /** {@code FullStopIT} asks the Tablestore port, whose clients need a node with today's time. */
   private void assertEveryPortRefuses(TestCluster cluster) throws Exception {
     TestNode node = cluster.node(0);
-    assertThatThrownBy(() -> node.scanned("chat_conversations", "team"))
+    assertThatThrownBy(() -> node.timelines().scan(ScanRequest.getDefaultInstance()))
         .hasMessageContainingAll("UNAVAILABLE", CAUSE, WAY_OUT);
     SyncInboxRequest tail = SyncInboxRequest.getDefaultInstance();
     assertThatThrownBy(
             () -> InboxServiceGrpc.newBlockingStub(node.channel()).tailInbox(tail).next())
         .hasMessageContaining(CAUSE);
     try (TidelineClient multiplexed = connect(cluster, Duration.ofSeconds(2))) {
-      assertThatThrownBy(() -> multiplexed.messenger("chat").members("team"))
+      assertThatThrownBy(() -> multiplexed.head(TimelineKey.of("chat_conversations", "team")))
           .hasMessageContaining(CAUSE);
     }
 
@@ -139,22 +133,6 @@ final class FloorTest {
                 .POST(HttpRequest.BodyPublishers.ofString("{\"store\":\"chat_conversations\"}")));
     assertThat(scan.statusCode()).isEqualTo(503);
     assertThat(scan.body()).contains(CAUSE);
-
-    ClientConfiguration impatient = new ClientConfiguration();
-    impatient.setIoThreadCount(1);
-    impatient.setRetryStrategy(new DefaultRetryStrategy(1, TimeUnit.MILLISECONDS));
-    String endpoint = "http://" + node.server().tablestoreAddress().orElseThrow();
-    SyncClient tablestore =
-        new SyncClient(endpoint, AccessKeys.DEVELOPMENT, AccessKeys.DEVELOPMENT, "test", impatient);
-    TableMeta table = new TableMeta("t");
-    table.addPrimaryKeyColumn("id", PrimaryKeyType.STRING);
-    try {
-      assertThatThrownBy(
-              () -> tablestore.createTable(new CreateTableRequest(table, new TableOptions(-1, 1))))
-          .hasMessageContaining(CAUSE);
-    } finally {
-      tablestore.shutdown();
-    }
   }
 
   /** This covers a call that is let in before its partition has learnt the version. */
@@ -191,20 +169,18 @@ final class FloorTest {
     TestCluster.Machine machine =
         new TestCluster.Machine(
             KEPT.unpack(directory), MonotonicClock.SYSTEM, new RealFileSystem());
-    return TestCluster.stoppedOn(directory, 3, _ -> machine, "tablestore.port=0");
+    return TestCluster.stoppedOn(directory, 3, _ -> machine);
   }
 
   private Path configFile(TestCluster cluster) throws IOException {
     NodeConfig config = cluster.config(0);
     return Files.write(
         directory.resolve("n1.yaml"),
-        Stream.of(
-                ConfigKey.NODE_ID,
-                ConfigKey.CLUSTER_MEMBERS,
-                ConfigKey.GRPC_PORT,
-                ConfigKey.RAFT_PORT)
-            .map(key -> key.key() + ": \"" + config.text(key) + "\"")
-            .toList());
+        List.of(
+            "node.id: n1",
+            "cluster.members: \"" + config.text(ConfigKey.CLUSTER_MEMBERS) + "\"",
+            "grpc.port: " + config.count(ConfigKey.GRPC_PORT),
+            "raft.port: " + config.count(ConfigKey.RAFT_PORT)));
   }
 
   private static InProcessCli.Told tideline(TestCluster cluster, String command) {

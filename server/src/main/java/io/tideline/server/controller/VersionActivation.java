@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>A cluster below the floor rises to it once every member runs this release. Until then, each
  *       can go back.
- *   <li>A new cluster does not wait for founders that are silent, because they have no data.
+ *   <li>A new cluster does not wait for a founder that has fallen silent, because it has no data.
  *   <li>With {@link #autoFinalize}, a single node and a new cluster rise to the newest version.
  * </ul>
  *

@@ -178,7 +178,8 @@ public final class UpgradeCommands {
       List<PartitionView> partitions = PartitionView.of(client.admin().replicas(""));
       List<ClusterHealth.Problem> problems =
           new ArrayList<>(new Findings(nodes, partitions).againstStopping(nodeId, lagMax));
-      String active = client.admin().versions().active();
+      String told = client.admin().versions().active();
+      String active = told.isEmpty() ? "0.2" : told; // Release 0.2.0 names no version.
       if (ModuleDescriptor.Version.parse(active).compareTo(ROLLS_FROM) < 0) {
         problems.add(
             new ClusterHealth.Problem(

@@ -15,7 +15,6 @@ import io.tideline.server.Transient;
 import io.tideline.server.clock.MonotonicClock;
 import io.tideline.server.node.TestCluster;
 import io.tideline.server.node.TestNode;
-import io.tideline.server.raft.election.MemberProcessors;
 import io.tideline.server.raft.storage.Membership;
 import io.tideline.server.tls.NodeTls;
 import io.tideline.server.tls.PlainNodes;
@@ -150,11 +149,6 @@ final class PassedOnReadsTest {
               .setServerId(Membership.first(sender).toString())
               .setPeerId(N1.toString())
               .build());
-    }
-
-    Object preVote(String sender) throws Exception {
-      return send(
-          MemberProcessors.question(group, Membership.first(sender).toString(), N1.toString(), 0));
     }
 
     private Object send(Object request) throws Exception {

@@ -489,20 +489,30 @@ class SnapshotTransferTest {
   }
 
   @Test
-  void snapshotsKeptForOthersAreBoundedAndEndWhenNobodyReads() throws Exception {
-    SnapshotTransfers sender =
-        new SnapshotTransfers(
-            fixture.files,
-            directory.resolve("other/t"),
-            "localhost:1",
-            a -> false,
-            LIMITS.withPinnedMax(2).withIdleMillis(50));
-    try (sender) {
-      SnapshotOffer first = sender.offer(PARTITION, fixture.engine);
-      SnapshotOffer second = sender.offer(PARTITION, fixture.engine);
+  void snapshotsKeptForOthersAreBounded() throws Exception {
+    try (SnapshotTransfers sender = senderOfTwo(TimeUnit.HOURS.toMillis(1));
+        SnapshotOffer _ = sender.offer(PARTITION, fixture.engine);
+        SnapshotOffer _ = sender.offer(PARTITION, fixture.engine)) {
       assertThatThrownBy(() -> sender.offer(PARTITION, fixture.engine))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("limit");
+    }
+  }
+
+  private SnapshotTransfers senderOfTwo(long idleMillis) throws IOException {
+    return new SnapshotTransfers(
+        fixture.files,
+        directory.resolve("other/t"),
+        "localhost:1",
+        a -> false,
+        LIMITS.withPinnedMax(2).withIdleMillis(idleMillis));
+  }
+
+  @Test
+  void snapshotsKeptForOthersEndWhenNobodyReads() throws Exception {
+    try (SnapshotTransfers sender = senderOfTwo(50)) {
+      SnapshotOffer first = sender.offer(PARTITION, fixture.engine);
+      SnapshotOffer second = sender.offer(PARTITION, fixture.engine);
       await().until(() -> sender.pinned() == 0);
       // They are counted out before their files are deleted.
       await().until(() -> fixture.files.list(directory.resolve("other/t/out")).isEmpty());

@@ -141,13 +141,17 @@ final class HostileUsersTest {
     opened.add(http::shutdownNow);
     List<String> tokens =
         List.of(app.token("c"), app.token("d"), app.withNewKey("1").token("forged"));
+    var _ = new Visitor(node, callers.stranger(node), http, null).get("/health/live");
+    int ofHandshake = Collections.list(tls.getClientSessionContext().getIds()).size();
     for (int i = 0; i < 45; i++) {
       var _ =
           new Visitor(node, callers.stranger(node), http, tokens.get(i % 3))
               .call(Way.CONNECT, SCAN, scanOf("c"));
     }
 
-    assertThat(Collections.list(tls.getClientSessionContext().getIds())).hasSize(1);
+    assertThat(Collections.list(tls.getClientSessionContext().getIds()))
+        .isNotEmpty()
+        .hasSize(ofHandshake);
   }
 
   @Test
